@@ -6,11 +6,13 @@
 
   <groupId>io.stave</groupId>
   <artifactId>stave</artifactId>
-  <version>0.2.0-SNAPSHOT</version>
+  <version>0.3.0</version>
   <packaging>jar</packaging>
 
   <name>Stave</name>
   <description>An embeddable, durable key-value store for the JVM.</description>
+  <!-- Where the project is: whoever publishes it fills this in, and scm below. -->
+  <url/>
   <licenses>
     <license>
       <name>Apache-2.0</name>
@@ -18,6 +20,14 @@
       <distribution>repo</distribution>
     </license>
   </licenses>
+  <developers>
+    <developer>
+      <name>The authors of Stave</name>
+    </developer>
+  </developers>
+  <scm>
+    <url/>
+  </scm>
 
   <properties>
     <maven.compiler.release>17</maven.compiler.release>
@@ -42,6 +52,12 @@
     <awssdk.version>2.59.7</awssdk.version>
     <spring-boot.version>4.2.0</spring-boot.version>
 
+    <!-- The profile "checks" sets these two, if tests are not skipped. -->
+    <stave.warnings>false</stave.warnings>
+    <stave.test.phase>none</stave.test.phase>
+    <!-- Tests of what only the profile "bench" compiles. -->
+    <stave.test.excluded>io/stave/compare/**</stave.test.excluded>
+
     <!-- What is tried with the keydir of Chronicle Maps; the proof tries more. -->
     <stave.chronicle.skip>false</stave.chronicle.skip>
     <stave.chronicle.tests>KeydirContractTest,KeydirSwitchTest</stave.chronicle.tests>
@@ -52,11 +68,12 @@
     <byteman.version>4.0.26</byteman.version>
     <guava.version>33.8.0-jre</guava.version>
     <grpc.version>1.85.1</grpc.version>
-    <hdrhistogram.version>2.2.2</hdrhistogram.version>
+    <jcache.version>1.1.1</jcache.version>
     <jmh.version>1.37</jmh.version>
     <jqwik.version>1.9.3</jqwik.version>
     <jedis.version>7.0.0</jedis.version>
     <junit.version>5.14.4</junit.version>
+    <kubernetes.version>27.0.1</kubernetes.version>
     <lettuce.version>7.9.0.RELEASE</lettuce.version>
     <lincheck.version>3.7</lincheck.version>
     <slf4j.version>2.0.18</slf4j.version>
@@ -143,79 +160,10 @@
         </exclusion>
       </exclusions>
     </dependency>
-    <!-- For applications with Spring Boot, which bring it themselves. -->
-    <dependency>
-      <groupId>org.springframework.boot</groupId>
-      <artifactId>spring-boot-autoconfigure</artifactId>
-      <version>${spring-boot.version}</version>
-      <scope>provided</scope>
-      <optional>true</optional>
-      <exclusions>
-        <!-- Other versions than ours. -->
-        <exclusion>
-          <groupId>io.micrometer</groupId>
-          <artifactId>*</artifactId>
-        </exclusion>
-        <exclusion>
-          <groupId>org.jspecify</groupId>
-          <artifactId>jspecify</artifactId>
-        </exclusion>
-      </exclusions>
-    </dependency>
-    <dependency>
-      <groupId>org.springframework.boot</groupId>
-      <artifactId>spring-boot-health</artifactId>
-      <version>${spring-boot.version}</version>
-      <scope>provided</scope>
-      <optional>true</optional>
-      <exclusions>
-        <exclusion>
-          <groupId>*</groupId>
-          <artifactId>*</artifactId>
-        </exclusion>
-      </exclusions>
-    </dependency>
-    <!-- Annotations of its classes, without which Javadoc warns. -->
-    <dependency>
-      <groupId>com.fasterxml.jackson.core</groupId>
-      <artifactId>jackson-annotations</artifactId>
-      <version>2.21</version>
-      <scope>provided</scope>
-      <optional>true</optional>
-    </dependency>
-    <!-- The keydir Keydir.CHRONICLE: brought by whoever chooses it, without what reports to its makers. -->
-    <dependency>
-      <groupId>net.openhft</groupId>
-      <artifactId>chronicle-map</artifactId>
-      <version>${chronicle-map.version}</version>
-      <scope>provided</scope>
-      <optional>true</optional>
-      <exclusions>
-        <exclusion>
-          <groupId>net.openhft</groupId>
-          <artifactId>chronicle-analytics</artifactId>
-        </exclusion>
-      </exclusions>
-    </dependency>
     <!-- The server only: HTTP and TCP on Netty, and its figures for Prometheus. The server jar carries them. -->
     <dependency>
       <groupId>io.vertx</groupId>
       <artifactId>vertx-core</artifactId>
-      <version>${vertx.version}</version>
-      <scope>provided</scope>
-      <optional>true</optional>
-    </dependency>
-    <!-- Annotations of its classes, without which the compiler warns of each. -->
-    <dependency>
-      <groupId>io.vertx</groupId>
-      <artifactId>vertx-codegen-api</artifactId>
-      <version>${vertx.version}</version>
-      <scope>provided</scope>
-      <optional>true</optional>
-    </dependency>
-    <dependency>
-      <groupId>io.vertx</groupId>
-      <artifactId>vertx-codegen-json</artifactId>
       <version>${vertx.version}</version>
       <scope>provided</scope>
       <optional>true</optional>
@@ -431,287 +379,6 @@
         </exclusion>
       </exclusions>
     </dependency>
-
-    <dependency>
-      <groupId>org.junit.jupiter</groupId>
-      <artifactId>junit-jupiter</artifactId>
-      <scope>test</scope>
-    </dependency>
-    <dependency>
-      <groupId>org.junit.platform</groupId>
-      <artifactId>junit-platform-launcher</artifactId>
-      <scope>test</scope>
-    </dependency>
-    <dependency>
-      <groupId>net.jqwik</groupId>
-      <artifactId>jqwik</artifactId>
-      <version>${jqwik.version}</version>
-      <scope>test</scope>
-    </dependency>
-    <dependency>
-      <groupId>org.jetbrains.lincheck</groupId>
-      <artifactId>lincheck</artifactId>
-      <version>${lincheck.version}</version>
-      <scope>test</scope>
-    </dependency>
-    <dependency>
-      <groupId>com.tngtech.archunit</groupId>
-      <artifactId>archunit</artifactId>
-      <version>${archunit.version}</version>
-      <scope>test</scope>
-    </dependency>
-    <!-- What every map has to do. -->
-    <dependency>
-      <groupId>com.google.guava</groupId>
-      <artifactId>guava-testlib</artifactId>
-      <version>${guava.version}</version>
-      <scope>test</scope>
-    </dependency>
-
-    <!-- Clients of Redis, to talk to the server. -->
-    <dependency>
-      <groupId>redis.clients</groupId>
-      <artifactId>jedis</artifactId>
-      <version>${jedis.version}</version>
-      <scope>test</scope>
-      <exclusions>
-        <!-- The version that SLF4J's own binding brings. -->
-        <exclusion>
-          <groupId>org.slf4j</groupId>
-          <artifactId>slf4j-api</artifactId>
-        </exclusion>
-        <exclusion>
-          <groupId>com.google.errorprone</groupId>
-          <artifactId>error_prone_annotations</artifactId>
-        </exclusion>
-      </exclusions>
-    </dependency>
-    <dependency>
-      <groupId>io.lettuce</groupId>
-      <artifactId>lettuce-core</artifactId>
-      <version>${lettuce.version}</version>
-      <scope>test</scope>
-      <exclusions>
-        <!-- The version that Vert.x brings. -->
-        <exclusion>
-          <groupId>io.netty</groupId>
-          <artifactId>*</artifactId>
-        </exclusion>
-        <exclusion>
-          <groupId>org.jspecify</groupId>
-          <artifactId>jspecify</artifactId>
-        </exclusion>
-      </exclusions>
-    </dependency>
-
-    <!-- A client of gRPC, and what holds the server to its OpenAPI description. -->
-    <dependency>
-      <groupId>io.grpc</groupId>
-      <artifactId>grpc-netty-shaded</artifactId>
-      <version>${grpc.version}</version>
-      <scope>test</scope>
-      <exclusions>
-        <!-- Other versions than those that are here already, and annotations. -->
-        <exclusion>
-          <groupId>com.google.android</groupId>
-          <artifactId>annotations</artifactId>
-        </exclusion>
-        <exclusion>
-          <groupId>com.google.code.gson</groupId>
-          <artifactId>gson</artifactId>
-        </exclusion>
-        <exclusion>
-          <groupId>com.google.errorprone</groupId>
-          <artifactId>error_prone_annotations</artifactId>
-        </exclusion>
-        <exclusion>
-          <groupId>com.google.guava</groupId>
-          <artifactId>guava</artifactId>
-        </exclusion>
-        <exclusion>
-          <groupId>org.codehaus.mojo</groupId>
-          <artifactId>animal-sniffer-annotations</artifactId>
-        </exclusion>
-      </exclusions>
-    </dependency>
-    <dependency>
-      <groupId>io.grpc</groupId>
-      <artifactId>grpc-stub</artifactId>
-      <version>${grpc.version}</version>
-      <scope>test</scope>
-      <exclusions>
-        <!-- Other versions than those that are here already, and annotations. -->
-        <exclusion>
-          <groupId>com.google.android</groupId>
-          <artifactId>annotations</artifactId>
-        </exclusion>
-        <exclusion>
-          <groupId>com.google.code.gson</groupId>
-          <artifactId>gson</artifactId>
-        </exclusion>
-        <exclusion>
-          <groupId>com.google.errorprone</groupId>
-          <artifactId>error_prone_annotations</artifactId>
-        </exclusion>
-        <exclusion>
-          <groupId>com.google.guava</groupId>
-          <artifactId>guava</artifactId>
-        </exclusion>
-        <exclusion>
-          <groupId>org.codehaus.mojo</groupId>
-          <artifactId>animal-sniffer-annotations</artifactId>
-        </exclusion>
-      </exclusions>
-    </dependency>
-    <dependency>
-      <groupId>io.vertx</groupId>
-      <artifactId>vertx-openapi</artifactId>
-      <version>${vertx.version}</version>
-      <scope>test</scope>
-    </dependency>
-
-    <dependency>
-      <groupId>org.springframework.boot</groupId>
-      <artifactId>spring-boot-test</artifactId>
-      <version>${spring-boot.version}</version>
-      <scope>test</scope>
-      <exclusions>
-        <exclusion>
-          <groupId>*</groupId>
-          <artifactId>*</artifactId>
-        </exclusion>
-      </exclusions>
-    </dependency>
-    <!-- What the one above shows to its callers. -->
-    <dependency>
-      <groupId>org.assertj</groupId>
-      <artifactId>assertj-core</artifactId>
-      <version>${assertj.version}</version>
-      <scope>test</scope>
-      <exclusions>
-        <exclusion>
-          <groupId>*</groupId>
-          <artifactId>*</artifactId>
-        </exclusion>
-      </exclusions>
-    </dependency>
-
-    <!-- Fault injection: all four of one version, for the agent and BMUnit must be the same. -->
-    <dependency>
-      <groupId>org.jboss.byteman</groupId>
-      <artifactId>byteman</artifactId>
-      <version>${byteman.version}</version>
-      <scope>test</scope>
-    </dependency>
-    <dependency>
-      <groupId>org.jboss.byteman</groupId>
-      <artifactId>byteman-submit</artifactId>
-      <version>${byteman.version}</version>
-      <scope>test</scope>
-    </dependency>
-    <dependency>
-      <groupId>org.jboss.byteman</groupId>
-      <artifactId>byteman-install</artifactId>
-      <version>${byteman.version}</version>
-      <scope>test</scope>
-    </dependency>
-    <dependency>
-      <groupId>org.jboss.byteman</groupId>
-      <artifactId>byteman-bmunit5</artifactId>
-      <version>${byteman.version}</version>
-      <scope>test</scope>
-    </dependency>
-
-    <dependency>
-      <groupId>org.openjdk.jmh</groupId>
-      <artifactId>jmh-core</artifactId>
-      <version>${jmh.version}</version>
-      <scope>test</scope>
-    </dependency>
-    <dependency>
-      <groupId>org.hdrhistogram</groupId>
-      <artifactId>HdrHistogram</artifactId>
-      <version>${hdrhistogram.version}</version>
-      <scope>test</scope>
-    </dependency>
-
-    <!-- The comparison. Nothing here reaches those who embed the library. -->
-    <dependency>
-      <groupId>org.rocksdb</groupId>
-      <artifactId>rocksdbjni</artifactId>
-      <version>${rocksdb.version}</version>
-      <scope>test</scope>
-    </dependency>
-    <dependency>
-      <groupId>org.lmdbjava</groupId>
-      <artifactId>lmdbjava</artifactId>
-      <version>${lmdbjava.version}</version>
-      <scope>test</scope>
-    </dependency>
-    <dependency>
-      <groupId>com.h2database</groupId>
-      <artifactId>h2-mvstore</artifactId>
-      <version>${h2-mvstore.version}</version>
-      <scope>test</scope>
-    </dependency>
-    <dependency>
-      <groupId>org.jetbrains.xodus</groupId>
-      <artifactId>xodus-environment</artifactId>
-      <version>${xodus.version}</version>
-      <scope>test</scope>
-      <exclusions>
-        <!-- The version that Lincheck brings serves both. -->
-        <exclusion>
-          <groupId>org.jetbrains.kotlin</groupId>
-          <artifactId>*</artifactId>
-        </exclusion>
-      </exclusions>
-    </dependency>
-    <dependency>
-      <groupId>org.mapdb</groupId>
-      <artifactId>mapdb</artifactId>
-      <version>${mapdb.version}</version>
-      <scope>test</scope>
-      <exclusions>
-        <!-- The version that Lincheck brings serves both. -->
-        <exclusion>
-          <groupId>org.jetbrains.kotlin</groupId>
-          <artifactId>*</artifactId>
-        </exclusion>
-      </exclusions>
-    </dependency>
-    <dependency>
-      <groupId>site.ycsb</groupId>
-      <artifactId>core</artifactId>
-      <version>${ycsb.version}</version>
-      <scope>test</scope>
-      <exclusions>
-        <exclusion>
-          <groupId>org.apache.htrace</groupId>
-          <artifactId>htrace-core4</artifactId>
-        </exclusion>
-        <exclusion>
-          <groupId>org.codehaus.jackson</groupId>
-          <artifactId>jackson-mapper-asl</artifactId>
-        </exclusion>
-        <exclusion>
-          <groupId>org.codehaus.jackson</groupId>
-          <artifactId>jackson-core-asl</artifactId>
-        </exclusion>
-      </exclusions>
-    </dependency>
-    <dependency>
-      <groupId>org.jfree</groupId>
-      <artifactId>jfreechart</artifactId>
-      <version>${jfreechart.version}</version>
-      <scope>test</scope>
-    </dependency>
-    <dependency>
-      <groupId>org.apache.xmlgraphics</groupId>
-      <artifactId>batik-svggen</artifactId>
-      <version>${batik.version}</version>
-      <scope>test</scope>
-    </dependency>
   </dependencies>
 
   <build>
@@ -730,6 +397,18 @@
 
     <pluginManagement>
       <plugins>
+        <!-- Lists what the server jar holds: mvn -Dsbom cyclonedx:makeBom -->
+        <plugin>
+          <groupId>org.cyclonedx</groupId>
+          <artifactId>cyclonedx-maven-plugin</artifactId>
+          <version>2.9.3</version>
+          <configuration>
+            <projectType>application</projectType>
+            <outputFormat>json</outputFormat>
+            <outputName>stave-${project.version}-sbom</outputName>
+            <includeBomSerialNumber>false</includeBomSerialNumber>
+          </configuration>
+        </plugin>
         <plugin>
           <groupId>org.apache.maven.plugins</groupId>
           <artifactId>maven-clean-plugin</artifactId>
@@ -802,40 +481,6 @@
         </executions>
       </plugin>
 
-      <!-- src/crash and src/jmh compile on every build and never enter the jar. -->
-      <plugin>
-        <groupId>org.codehaus.mojo</groupId>
-        <artifactId>build-helper-maven-plugin</artifactId>
-        <version>3.6.1</version>
-        <executions>
-          <execution>
-            <id>crash-and-jmh-sources</id>
-            <goals>
-              <goal>add-test-source</goal>
-            </goals>
-            <configuration>
-              <sources>
-                <source>src/crash/java</source>
-                <source>src/jmh/java</source>
-              </sources>
-            </configuration>
-          </execution>
-          <execution>
-            <id>crash-resources</id>
-            <goals>
-              <goal>add-test-resource</goal>
-            </goals>
-            <configuration>
-              <resources>
-                <resource>
-                  <directory>src/crash/resources</directory>
-                </resource>
-              </resources>
-            </configuration>
-          </execution>
-        </executions>
-      </plugin>
-
       <!-- Java for the messages of gRPC, by a compiler that Maven fetches for the machine it runs on. -->
       <plugin>
         <groupId>io.github.ascopes</groupId>
@@ -861,7 +506,7 @@
         <artifactId>maven-compiler-plugin</artifactId>
         <version>3.14.1</version>
         <configuration>
-          <showWarnings>true</showWarnings>
+          <showWarnings>${stave.warnings}</showWarnings>
         </configuration>
         <executions>
           <execution>
@@ -869,123 +514,25 @@
             <configuration>
               <proc>none</proc>
               <compilerArgs>
-                <arg>-XDcompilePolicy=simple</arg>
-                <arg>--should-stop=ifError=FLOW</arg>
-                <arg>-XDaddTypeAnnotationsToSymbol=true</arg>
                 <!-- Else a first open spends a tenth of its time on making the classes that join strings. -->
                 <arg>-XDstringConcat=inline</arg>
-                <!-- exports: would make JSpecify a must for those who compile against us; the arrows are tested. -->
-                <arg>-Xlint:all,-exports,-requires-automatic</arg>
                 <!-- The Raft engine and Protocol Buffers share a package, so that they cannot both be modules. The library does not use them. -->
                 <arg>--add-reads=io.stave=ALL-UNNAMED</arg>
-                <arg>-Xdoclint:all,-missing/protected</arg>
-                <arg>-Xdoclint/package:io.stave,io.stave.metrics,io.stave.spring</arg>
-                <!-- io.stave.server.grpc is what the compiler of the protocol files writes. -->
-                <arg>-Xplugin:ErrorProne -XepExcludedPaths:.*/generated-sources/.* -Xep:NullAway:ERROR -XepOpt:NullAway:AnnotatedPackages=io.stave -XepOpt:NullAway:UnannotatedSubPackages=io.stave.server.grpc</arg>
               </compilerArgs>
-              <annotationProcessorPaths>
-                <path>
-                  <groupId>com.google.errorprone</groupId>
-                  <artifactId>error_prone_core</artifactId>
-                  <version>${errorprone.version}</version>
-                </path>
-                <path>
-                  <groupId>com.uber.nullaway</groupId>
-                  <artifactId>nullaway</artifactId>
-                  <version>${nullaway.version}</version>
-                </path>
-              </annotationProcessorPaths>
-            </configuration>
-          </execution>
-          <execution>
-            <!-- Tests run on the class path, as most programs do. -->
-            <id>default-testCompile</id>
-            <configuration>
-              <useModulePath>false</useModulePath>
-              <annotationProcessorPaths>
-                <path>
-                  <groupId>org.openjdk.jmh</groupId>
-                  <artifactId>jmh-generator-annprocess</artifactId>
-                  <version>${jmh.version}</version>
-                </path>
-              </annotationProcessorPaths>
-              <annotationProcessors>
-                <annotationProcessor>org.openjdk.jmh.generators.BenchmarkProcessor</annotationProcessor>
-              </annotationProcessors>
             </configuration>
           </execution>
         </executions>
       </plugin>
 
+      <!-- Unit tests; the profile "checks" has the rest. -->
       <plugin>
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-surefire-plugin</artifactId>
         <version>3.5.4</version>
-        <configuration>
-          <!-- Nothing that a unit test could need: whoever embeds the library sets no flag (I12). -->
-          <argLine>${stave.test.jit}</argLine>
-          <forkCount>2</forkCount>
-          <!-- So that no long class is the last one, and a failure that depends on the order comes again. -->
-          <runOrder>alphabetical</runOrder>
-          <useModulePath>false</useModulePath>
-          <trimStackTrace>false</trimStackTrace>
-          <!-- A hang is a failure. -->
-          <forkedProcessTimeoutInSeconds>${stave.test.seconds}</forkedProcessTimeoutInSeconds>
-          <systemPropertyVariables>
-            <jqwik.tries.default>${jqwik.tries.default}</jqwik.tries.default>
-          </systemPropertyVariables>
-          <includes>
-            <include>**/*Test.java</include>
-            <include>**/*Properties.java</include>
-          </includes>
-        </configuration>
-      </plugin>
-
-      <!-- Crash tests: rules are loaded into the running JVM, which needs leave; child JVMs choose their own flags. -->
-      <plugin>
-        <groupId>org.apache.maven.plugins</groupId>
-        <artifactId>maven-failsafe-plugin</artifactId>
-        <version>3.5.4</version>
-        <configuration>
-          <argLine>${stave.test.jit} -Djdk.attach.allowAttachSelf=true -XX:+EnableDynamicAgentLoading</argLine>
-          <forkCount>2</forkCount>
-          <!-- So that no long class is the last one, and a failure that depends on the order comes again. -->
-          <runOrder>alphabetical</runOrder>
-          <classesDirectory>${project.build.outputDirectory}</classesDirectory>
-          <useModulePath>false</useModulePath>
-          <trimStackTrace>false</trimStackTrace>
-          <!-- A hang is a failure. -->
-          <forkedProcessTimeoutInSeconds>${stave.test.seconds}</forkedProcessTimeoutInSeconds>
-          <includes>
-            <include>**/*CrashIT.java</include>
-          </includes>
-        </configuration>
         <executions>
           <execution>
-            <goals>
-              <goal>integration-test</goal>
-              <goal>verify</goal>
-            </goals>
-          </execution>
-          <execution>
-            <!-- What every keydir has to do, with the other keydir, which needs flags; unit tests in surefire get none. -->
-            <id>chronicle</id>
-            <goals>
-              <goal>integration-test</goal>
-              <goal>verify</goal>
-            </goals>
-            <configuration>
-              <argLine>${stave.test.jit} --add-exports=jdk.compiler/com.sun.tools.javac.file=ALL-UNNAMED --add-opens=java.base/java.lang=ALL-UNNAMED --add-opens=java.base/java.lang.reflect=ALL-UNNAMED</argLine>
-              <systemPropertyVariables>
-                <stave.test.keydir>CHRONICLE</stave.test.keydir>
-              </systemPropertyVariables>
-              <summaryFile>${project.build.directory}/failsafe-reports/chronicle-summary.xml</summaryFile>
-              <!-- All of the named classes, in the proof too. -->
-              <groups>any() | none()</groups>
-              <skipITs>${stave.chronicle.skip}</skipITs>
-              <!-- Named here and not as includes, so that -Dit.test, which asks for one crash test, does not reach it. -->
-              <test>${stave.chronicle.tests}</test>
-            </configuration>
+            <id>default-test</id>
+            <phase>${stave.test.phase}</phase>
           </execution>
         </executions>
       </plugin>
@@ -1030,50 +577,9 @@
               <goal>single</goal>
             </goals>
             <configuration>
-              <inlineDescriptors>
-                <inlineDescriptor>
-                  <id>cli</id>
-                  <formats>
-                    <format>jar</format>
-                  </formats>
-                  <includeBaseDirectory>false</includeBaseDirectory>
-                  <containerDescriptorHandlers>
-                    <containerDescriptorHandler>
-                      <handlerName>metaInf-services</handlerName>
-                    </containerDescriptorHandler>
-                  </containerDescriptorHandlers>
-                  <fileSets>
-                    <fileSet>
-                      <directory>${project.build.outputDirectory}</directory>
-                      <outputDirectory>/</outputDirectory>
-                      <excludes>
-                        <exclude>module-info.class</exclude>
-                        <exclude>io/stave/backup/**</exclude>
-                        <exclude>io/stave/cluster/**</exclude>
-                        <exclude>io/stave/server/**</exclude>
-                        <exclude>io/stave/replica/**</exclude>
-                        <exclude>io/stave/service/**</exclude>
-                        <exclude>META-INF/services/com.alipay.*</exclude>
-                        <exclude>META-INF/services/org.slf4j.*</exclude>
-                      </excludes>
-                    </fileSet>
-                  </fileSets>
-                  <dependencySets>
-                    <dependencySet>
-                      <outputDirectory>/</outputDirectory>
-                      <useProjectArtifact>false</useProjectArtifact>
-                      <unpack>true</unpack>
-                      <unpackOptions>
-                        <excludes>
-                          <exclude>**/module-info.class</exclude>
-                          <exclude>META-INF/MANIFEST.MF</exclude>
-                          <exclude>META-INF/maven/**</exclude>
-                        </excludes>
-                      </unpackOptions>
-                    </dependencySet>
-                  </dependencySets>
-                </inlineDescriptor>
-              </inlineDescriptors>
+              <descriptors>
+                <descriptor>src/main/package/cli.xml</descriptor>
+              </descriptors>
               <archive>
                 <addMavenDescriptor>false</addMavenDescriptor>
                 <manifest>
@@ -1091,64 +597,9 @@
               <goal>single</goal>
             </goals>
             <configuration>
-              <inlineDescriptors>
-                <inlineDescriptor>
-                  <id>server</id>
-                  <formats>
-                    <format>jar</format>
-                  </formats>
-                  <includeBaseDirectory>false</includeBaseDirectory>
-                  <containerDescriptorHandlers>
-                    <containerDescriptorHandler>
-                      <handlerName>metaInf-services</handlerName>
-                    </containerDescriptorHandler>
-                  </containerDescriptorHandlers>
-                  <fileSets>
-                    <fileSet>
-                      <directory>${project.build.outputDirectory}</directory>
-                      <outputDirectory>/</outputDirectory>
-                      <excludes>
-                        <exclude>module-info.class</exclude>
-                      </excludes>
-                    </fileSet>
-                  </fileSets>
-                  <dependencySets>
-                    <dependencySet>
-                      <outputDirectory>/</outputDirectory>
-                      <useProjectArtifact>false</useProjectArtifact>
-                      <!-- Maven's word for compile and provided together. -->
-                      <scope>compile</scope>
-                      <excludes>
-                        <exclude>net.openhft:*</exclude>
-                        <exclude>org.springframework*:*</exclude>
-                        <exclude>com.fasterxml.jackson.core:jackson-annotations</exclude>
-                        <exclude>io.vertx:vertx-codegen-*</exclude>
-                      </excludes>
-                      <useTransitiveFiltering>true</useTransitiveFiltering>
-                      <unpack>true</unpack>
-                      <unpackOptions>
-                        <excludes>
-                          <exclude>**/module-info.class</exclude>
-                          <exclude>META-INF/MANIFEST.MF</exclude>
-                          <exclude>META-INF/maven/**</exclude>
-                          <exclude>META-INF/*.RSA</exclude>
-                          <exclude>META-INF/*.SF</exclude>
-                          <exclude>META-INF/services/java.security.Provider</exclude>
-                          <exclude>META-INF/versions/*/org/bouncycastle/**</exclude>
-                          <exclude>org/bouncycastle/crypto/**</exclude>
-                          <exclude>org/bouncycastle/i18n/**</exclude>
-                          <exclude>org/bouncycastle/jcajce/**</exclude>
-                          <exclude>org/bouncycastle/jce/**</exclude>
-                          <exclude>org/bouncycastle/ldap/**</exclude>
-                          <exclude>org/bouncycastle/math/**</exclude>
-                          <exclude>org/bouncycastle/pqc/**</exclude>
-                          <exclude>org/bouncycastle/x509/**</exclude>
-                        </excludes>
-                      </unpackOptions>
-                    </dependencySet>
-                  </dependencySets>
-                </inlineDescriptor>
-              </inlineDescriptors>
+              <descriptors>
+                <descriptor>src/main/package/server.xml</descriptor>
+              </descriptors>
               <archive>
                 <addMavenDescriptor>false</addMavenDescriptor>
                 <manifest>
@@ -1158,34 +609,6 @@
                 </manifest>
               </archive>
             </configuration>
-          </execution>
-        </executions>
-      </plugin>
-
-      <plugin>
-        <groupId>com.diffplug.spotless</groupId>
-        <artifactId>spotless-maven-plugin</artifactId>
-        <version>3.0.0</version>
-        <configuration>
-          <java>
-            <includes>
-              <include>src/*/java/**/*.java</include>
-            </includes>
-            <palantirJavaFormat>
-              <version>${palantir-java-format.version}</version>
-              <formatJavadoc>true</formatJavadoc>
-            </palantirJavaFormat>
-            <removeUnusedImports/>
-            <trimTrailingWhitespace/>
-            <endWithNewline/>
-          </java>
-        </configuration>
-        <executions>
-          <execution>
-            <phase>verify</phase>
-            <goals>
-              <goal>check</goal>
-            </goals>
           </execution>
         </executions>
       </plugin>
@@ -1214,40 +637,559 @@
           </execution>
         </executions>
       </plugin>
-
-      <plugin>
-        <groupId>org.apache.maven.plugins</groupId>
-        <artifactId>maven-javadoc-plugin</artifactId>
-        <version>3.12.0</version>
-        <configuration>
-          <doclint>all,-missing</doclint>
-          <failOnError>true</failOnError>
-          <failOnWarnings>true</failOnWarnings>
-          <quiet>true</quiet>
-          <sourceFileExcludes>
-            <sourceFileExclude>io/stave/backup/**</sourceFileExclude>
-            <sourceFileExclude>io/stave/cluster/**</sourceFileExclude>
-            <sourceFileExclude>io/stave/replica/**</sourceFileExclude>
-          </sourceFileExcludes>
-          <!-- As for the compiler. -->
-          <additionalOptions>--add-reads io.stave=ALL-UNNAMED</additionalOptions>
-          <notimestamp>true</notimestamp>
-          <detectOfflineLinks>false</detectOfflineLinks>
-        </configuration>
-        <executions>
-          <execution>
-            <id>everything-public-is-documented</id>
-            <phase>verify</phase>
-            <goals>
-              <goal>jar</goal>
-            </goals>
-          </execution>
-        </executions>
-      </plugin>
     </plugins>
   </build>
 
   <profiles>
+    <profile>
+      <!-- What no jar of ours carries: the list of what is in the server jar, made with -Dsbom, has to leave it out. -->
+      <id>not-carried</id>
+      <activation>
+        <property>
+          <name>!sbom</name>
+        </property>
+      </activation>
+      <dependencies>
+        <!-- For applications with Spring Boot, which bring it themselves. -->
+        <dependency>
+          <groupId>org.springframework.boot</groupId>
+          <artifactId>spring-boot-autoconfigure</artifactId>
+          <version>${spring-boot.version}</version>
+          <scope>provided</scope>
+          <optional>true</optional>
+          <exclusions>
+            <!-- Other versions than ours. -->
+            <exclusion>
+              <groupId>io.micrometer</groupId>
+              <artifactId>*</artifactId>
+            </exclusion>
+            <exclusion>
+              <groupId>org.jspecify</groupId>
+              <artifactId>jspecify</artifactId>
+            </exclusion>
+          </exclusions>
+        </dependency>
+        <dependency>
+          <groupId>org.springframework.boot</groupId>
+          <artifactId>spring-boot-health</artifactId>
+          <version>${spring-boot.version}</version>
+          <scope>provided</scope>
+          <optional>true</optional>
+          <exclusions>
+            <exclusion>
+              <groupId>*</groupId>
+              <artifactId>*</artifactId>
+            </exclusion>
+          </exclusions>
+        </dependency>
+        <!-- For applications that use JCache, which bring it themselves. -->
+        <dependency>
+          <groupId>javax.cache</groupId>
+          <artifactId>cache-api</artifactId>
+          <version>${jcache.version}</version>
+          <scope>provided</scope>
+          <optional>true</optional>
+        </dependency>
+        <!-- Annotations of its classes, without which Javadoc warns. -->
+        <dependency>
+          <groupId>com.fasterxml.jackson.core</groupId>
+          <artifactId>jackson-annotations</artifactId>
+          <version>2.21</version>
+          <scope>provided</scope>
+          <optional>true</optional>
+        </dependency>
+        <!-- The keydir Keydir.CHRONICLE: brought by whoever chooses it, without what reports to its makers. -->
+        <dependency>
+          <groupId>net.openhft</groupId>
+          <artifactId>chronicle-map</artifactId>
+          <version>${chronicle-map.version}</version>
+          <scope>provided</scope>
+          <optional>true</optional>
+          <exclusions>
+            <exclusion>
+              <groupId>net.openhft</groupId>
+              <artifactId>chronicle-analytics</artifactId>
+            </exclusion>
+          </exclusions>
+        </dependency>
+        <!-- Annotations of its classes, without which the compiler warns of each. -->
+        <dependency>
+          <groupId>io.vertx</groupId>
+          <artifactId>vertx-codegen-api</artifactId>
+          <version>${vertx.version}</version>
+          <scope>provided</scope>
+          <optional>true</optional>
+        </dependency>
+        <dependency>
+          <groupId>io.vertx</groupId>
+          <artifactId>vertx-codegen-json</artifactId>
+          <version>${vertx.version}</version>
+          <scope>provided</scope>
+          <optional>true</optional>
+        </dependency>
+      </dependencies>
+    </profile>
+    <profile>
+      <!-- All that only tests and checks need. With -Dmaven.test.skip=true, which is for those who only want to run Stave
+           or depend on it, it is neither fetched nor done. -->
+      <id>checks</id>
+      <activation>
+        <property>
+          <name>maven.test.skip</name>
+          <value>!true</value>
+        </property>
+      </activation>
+      <properties>
+        <stave.warnings>true</stave.warnings>
+        <stave.test.phase>test</stave.test.phase>
+      </properties>
+      <dependencies>
+        <dependency>
+          <groupId>org.junit.jupiter</groupId>
+          <artifactId>junit-jupiter</artifactId>
+          <scope>test</scope>
+        </dependency>
+        <dependency>
+          <groupId>org.junit.platform</groupId>
+          <artifactId>junit-platform-launcher</artifactId>
+          <scope>test</scope>
+        </dependency>
+        <dependency>
+          <groupId>net.jqwik</groupId>
+          <artifactId>jqwik</artifactId>
+          <version>${jqwik.version}</version>
+          <scope>test</scope>
+        </dependency>
+        <dependency>
+          <groupId>org.jetbrains.lincheck</groupId>
+          <artifactId>lincheck</artifactId>
+          <version>${lincheck.version}</version>
+          <scope>test</scope>
+        </dependency>
+        <dependency>
+          <groupId>com.tngtech.archunit</groupId>
+          <artifactId>archunit</artifactId>
+          <version>${archunit.version}</version>
+          <scope>test</scope>
+        </dependency>
+        <!-- What every map has to do. -->
+        <dependency>
+          <groupId>com.google.guava</groupId>
+          <artifactId>guava-testlib</artifactId>
+          <version>${guava.version}</version>
+          <scope>test</scope>
+        </dependency>
+
+        <!-- Clients of Redis, to talk to the server. -->
+        <dependency>
+          <groupId>redis.clients</groupId>
+          <artifactId>jedis</artifactId>
+          <version>${jedis.version}</version>
+          <scope>test</scope>
+          <exclusions>
+            <!-- The version that SLF4J's own binding brings. -->
+            <exclusion>
+              <groupId>org.slf4j</groupId>
+              <artifactId>slf4j-api</artifactId>
+            </exclusion>
+            <exclusion>
+              <groupId>com.google.errorprone</groupId>
+              <artifactId>error_prone_annotations</artifactId>
+            </exclusion>
+          </exclusions>
+        </dependency>
+        <dependency>
+          <groupId>io.lettuce</groupId>
+          <artifactId>lettuce-core</artifactId>
+          <version>${lettuce.version}</version>
+          <scope>test</scope>
+          <exclusions>
+            <!-- The version that Vert.x brings. -->
+            <exclusion>
+              <groupId>io.netty</groupId>
+              <artifactId>*</artifactId>
+            </exclusion>
+            <exclusion>
+              <groupId>org.jspecify</groupId>
+              <artifactId>jspecify</artifactId>
+            </exclusion>
+          </exclusions>
+        </dependency>
+
+        <!-- A client of gRPC, and what holds the server to its OpenAPI description. -->
+        <dependency>
+          <groupId>io.grpc</groupId>
+          <artifactId>grpc-netty-shaded</artifactId>
+          <version>${grpc.version}</version>
+          <scope>test</scope>
+          <exclusions>
+            <!-- Other versions than those that are here already, and annotations. -->
+            <exclusion>
+              <groupId>com.google.android</groupId>
+              <artifactId>annotations</artifactId>
+            </exclusion>
+            <exclusion>
+              <groupId>com.google.code.gson</groupId>
+              <artifactId>gson</artifactId>
+            </exclusion>
+            <exclusion>
+              <groupId>com.google.errorprone</groupId>
+              <artifactId>error_prone_annotations</artifactId>
+            </exclusion>
+            <exclusion>
+              <groupId>com.google.guava</groupId>
+              <artifactId>guava</artifactId>
+            </exclusion>
+            <exclusion>
+              <groupId>org.codehaus.mojo</groupId>
+              <artifactId>animal-sniffer-annotations</artifactId>
+            </exclusion>
+          </exclusions>
+        </dependency>
+        <dependency>
+          <groupId>io.grpc</groupId>
+          <artifactId>grpc-stub</artifactId>
+          <version>${grpc.version}</version>
+          <scope>test</scope>
+          <exclusions>
+            <!-- Other versions than those that are here already, and annotations. -->
+            <exclusion>
+              <groupId>com.google.android</groupId>
+              <artifactId>annotations</artifactId>
+            </exclusion>
+            <exclusion>
+              <groupId>com.google.code.gson</groupId>
+              <artifactId>gson</artifactId>
+            </exclusion>
+            <exclusion>
+              <groupId>com.google.errorprone</groupId>
+              <artifactId>error_prone_annotations</artifactId>
+            </exclusion>
+            <exclusion>
+              <groupId>com.google.guava</groupId>
+              <artifactId>guava</artifactId>
+            </exclusion>
+            <exclusion>
+              <groupId>org.codehaus.mojo</groupId>
+              <artifactId>animal-sniffer-annotations</artifactId>
+            </exclusion>
+          </exclusions>
+        </dependency>
+        <dependency>
+          <groupId>io.vertx</groupId>
+          <artifactId>vertx-openapi</artifactId>
+          <version>${vertx.version}</version>
+          <scope>test</scope>
+        </dependency>
+
+        <!-- The schema of Kubernetes, as classes, and what these need. -->
+        <dependency>
+          <groupId>io.kubernetes</groupId>
+          <artifactId>client-java-api</artifactId>
+          <version>${kubernetes.version}</version>
+          <scope>test</scope>
+          <exclusions>
+            <exclusion>
+              <groupId>*</groupId>
+              <artifactId>*</artifactId>
+            </exclusion>
+          </exclusions>
+        </dependency>
+        <dependency>
+          <groupId>io.gsonfire</groupId>
+          <artifactId>gson-fire</artifactId>
+          <version>1.9.0</version>
+          <scope>test</scope>
+          <exclusions>
+            <exclusion>
+              <groupId>*</groupId>
+              <artifactId>*</artifactId>
+            </exclusion>
+          </exclusions>
+        </dependency>
+        <dependency>
+          <groupId>com.squareup.okio</groupId>
+          <artifactId>okio-jvm</artifactId>
+          <version>3.17.0</version>
+          <scope>test</scope>
+          <exclusions>
+            <exclusion>
+              <groupId>*</groupId>
+              <artifactId>*</artifactId>
+            </exclusion>
+          </exclusions>
+        </dependency>
+
+        <dependency>
+          <groupId>org.springframework.boot</groupId>
+          <artifactId>spring-boot-test</artifactId>
+          <version>${spring-boot.version}</version>
+          <scope>test</scope>
+          <exclusions>
+            <exclusion>
+              <groupId>*</groupId>
+              <artifactId>*</artifactId>
+            </exclusion>
+          </exclusions>
+        </dependency>
+        <!-- What the one above shows to its callers. -->
+        <dependency>
+          <groupId>org.assertj</groupId>
+          <artifactId>assertj-core</artifactId>
+          <version>${assertj.version}</version>
+          <scope>test</scope>
+          <exclusions>
+            <exclusion>
+              <groupId>*</groupId>
+              <artifactId>*</artifactId>
+            </exclusion>
+          </exclusions>
+        </dependency>
+
+        <!-- Fault injection: all four of one version, for the agent and BMUnit must be the same. -->
+        <dependency>
+          <groupId>org.jboss.byteman</groupId>
+          <artifactId>byteman</artifactId>
+          <version>${byteman.version}</version>
+          <scope>test</scope>
+        </dependency>
+        <dependency>
+          <groupId>org.jboss.byteman</groupId>
+          <artifactId>byteman-submit</artifactId>
+          <version>${byteman.version}</version>
+          <scope>test</scope>
+        </dependency>
+        <dependency>
+          <groupId>org.jboss.byteman</groupId>
+          <artifactId>byteman-install</artifactId>
+          <version>${byteman.version}</version>
+          <scope>test</scope>
+        </dependency>
+        <dependency>
+          <groupId>org.jboss.byteman</groupId>
+          <artifactId>byteman-bmunit5</artifactId>
+          <version>${byteman.version}</version>
+          <scope>test</scope>
+        </dependency>
+      </dependencies>
+      <build>
+        <plugins>
+          <plugin>
+            <groupId>org.apache.maven.plugins</groupId>
+            <artifactId>maven-compiler-plugin</artifactId>
+            <executions>
+              <execution>
+                <id>default-compile</id>
+                <configuration>
+                  <proc>none</proc>
+                  <compilerArgs combine.self="override">
+                    <arg>-XDcompilePolicy=simple</arg>
+                    <arg>--should-stop=ifError=FLOW</arg>
+                    <arg>-XDaddTypeAnnotationsToSymbol=true</arg>
+                    <!-- Else a first open spends a tenth of its time on making the classes that join strings. -->
+                    <arg>-XDstringConcat=inline</arg>
+                    <!-- exports: would make JSpecify a must for those who compile against us; the arrows are tested. -->
+                    <arg>-Xlint:all,-exports,-requires-automatic</arg>
+                    <!-- The Raft engine and Protocol Buffers share a package, so that they cannot both be modules. The library does not use them. -->
+                    <arg>--add-reads=io.stave=ALL-UNNAMED</arg>
+                    <arg>-Xdoclint:all,-missing/protected</arg>
+                    <arg>-Xdoclint/package:io.stave,io.stave.cache,io.stave.metrics,io.stave.spring</arg>
+                    <!-- io.stave.server.grpc is what the compiler of the protocol files writes. -->
+                    <arg>-Xplugin:ErrorProne -XepExcludedPaths:.*/generated-sources/.* -Xep:NullAway:ERROR -XepOpt:NullAway:AnnotatedPackages=io.stave -XepOpt:NullAway:UnannotatedSubPackages=io.stave.server.grpc</arg>
+                  </compilerArgs>
+                  <annotationProcessorPaths>
+                    <path>
+                      <groupId>com.google.errorprone</groupId>
+                      <artifactId>error_prone_core</artifactId>
+                      <version>${errorprone.version}</version>
+                    </path>
+                    <path>
+                      <groupId>com.uber.nullaway</groupId>
+                      <artifactId>nullaway</artifactId>
+                      <version>${nullaway.version}</version>
+                    </path>
+                  </annotationProcessorPaths>
+                </configuration>
+              </execution>
+              <execution>
+                <!-- Tests run on the class path, as most programs do. -->
+                <id>default-testCompile</id>
+                <configuration>
+                  <useModulePath>false</useModulePath>
+                  <proc>none</proc>
+                  <testExcludes>
+                    <testExclude>${stave.test.excluded}</testExclude>
+                  </testExcludes>
+                </configuration>
+              </execution>
+            </executions>
+          </plugin>
+          <!-- src/crash compiles on every build and never enters the jar. -->
+          <plugin>
+            <groupId>org.codehaus.mojo</groupId>
+            <artifactId>build-helper-maven-plugin</artifactId>
+            <version>3.6.1</version>
+            <executions>
+              <execution>
+                <id>crash-sources</id>
+                <goals>
+                  <goal>add-test-source</goal>
+                </goals>
+                <configuration>
+                  <sources>
+                    <source>src/crash/java</source>
+                  </sources>
+                </configuration>
+              </execution>
+              <execution>
+                <id>crash-resources</id>
+                <goals>
+                  <goal>add-test-resource</goal>
+                </goals>
+                <configuration>
+                  <resources>
+                    <resource>
+                      <directory>src/crash/resources</directory>
+                    </resource>
+                  </resources>
+                </configuration>
+              </execution>
+            </executions>
+          </plugin>
+
+          <plugin>
+            <groupId>org.apache.maven.plugins</groupId>
+            <artifactId>maven-surefire-plugin</artifactId>
+            <configuration>
+              <!-- Nothing that a unit test could need: whoever embeds the library sets no flag (I12). -->
+              <argLine>${stave.test.jit}</argLine>
+              <forkCount>3</forkCount>
+              <!-- So that no long class is the last one, and a failure that depends on the order comes again. -->
+              <runOrder>alphabetical</runOrder>
+              <useModulePath>false</useModulePath>
+              <trimStackTrace>false</trimStackTrace>
+              <!-- A hang is a failure. -->
+              <forkedProcessTimeoutInSeconds>${stave.test.seconds}</forkedProcessTimeoutInSeconds>
+              <systemPropertyVariables>
+                <jqwik.tries.default>${jqwik.tries.default}</jqwik.tries.default>
+              </systemPropertyVariables>
+              <includes>
+                <include>**/*Test.java</include>
+                <include>**/*Properties.java</include>
+              </includes>
+            </configuration>
+          </plugin>
+
+          <!-- Crash tests: rules are loaded into the running JVM, which needs leave; child JVMs choose their own flags. -->
+          <plugin>
+            <groupId>org.apache.maven.plugins</groupId>
+            <artifactId>maven-failsafe-plugin</artifactId>
+            <version>3.5.4</version>
+            <configuration>
+              <argLine>${stave.test.jit} -Djdk.attach.allowAttachSelf=true -XX:+EnableDynamicAgentLoading</argLine>
+              <forkCount>3</forkCount>
+              <!-- So that no long class is the last one, and a failure that depends on the order comes again. -->
+              <runOrder>alphabetical</runOrder>
+              <classesDirectory>${project.build.outputDirectory}</classesDirectory>
+              <useModulePath>false</useModulePath>
+              <trimStackTrace>false</trimStackTrace>
+              <!-- A hang is a failure. -->
+              <forkedProcessTimeoutInSeconds>${stave.test.seconds}</forkedProcessTimeoutInSeconds>
+              <includes>
+                <include>**/*CrashIT.java</include>
+                <include>**/*JarsIT.java</include>
+              </includes>
+            </configuration>
+            <executions>
+              <execution>
+                <goals>
+                  <goal>integration-test</goal>
+                  <goal>verify</goal>
+                </goals>
+              </execution>
+              <execution>
+                <!-- What every keydir has to do, with the other keydir, which needs flags; unit tests in surefire get none. -->
+                <id>chronicle</id>
+                <goals>
+                  <goal>integration-test</goal>
+                  <goal>verify</goal>
+                </goals>
+                <configuration>
+                  <argLine>${stave.test.jit} --add-exports=jdk.compiler/com.sun.tools.javac.file=ALL-UNNAMED --add-opens=java.base/java.lang=ALL-UNNAMED --add-opens=java.base/java.lang.reflect=ALL-UNNAMED</argLine>
+                  <systemPropertyVariables>
+                    <stave.test.keydir>CHRONICLE</stave.test.keydir>
+                  </systemPropertyVariables>
+                  <summaryFile>${project.build.directory}/failsafe-reports/chronicle-summary.xml</summaryFile>
+                  <!-- All of the named classes, in the proof too. -->
+                  <groups>any() | none()</groups>
+                  <skipITs>${stave.chronicle.skip}</skipITs>
+                  <!-- Named here and not as includes, so that -Dit.test, which asks for one crash test, does not reach it. -->
+                  <test>${stave.chronicle.tests}</test>
+                </configuration>
+              </execution>
+            </executions>
+          </plugin>
+
+          <plugin>
+            <groupId>com.diffplug.spotless</groupId>
+            <artifactId>spotless-maven-plugin</artifactId>
+            <version>3.0.0</version>
+            <configuration>
+              <java>
+                <includes>
+                  <include>src/*/java/**/*.java</include>
+                </includes>
+                <palantirJavaFormat>
+                  <version>${palantir-java-format.version}</version>
+                  <formatJavadoc>true</formatJavadoc>
+                </palantirJavaFormat>
+                <removeUnusedImports/>
+                <trimTrailingWhitespace/>
+                <endWithNewline/>
+              </java>
+            </configuration>
+            <executions>
+              <execution>
+                <phase>verify</phase>
+                <goals>
+                  <goal>check</goal>
+                </goals>
+              </execution>
+            </executions>
+          </plugin>
+
+          <plugin>
+            <groupId>org.apache.maven.plugins</groupId>
+            <artifactId>maven-javadoc-plugin</artifactId>
+            <version>3.12.0</version>
+            <configuration>
+              <doclint>all,-missing</doclint>
+              <failOnError>true</failOnError>
+              <failOnWarnings>true</failOnWarnings>
+              <quiet>true</quiet>
+              <sourceFileExcludes>
+                <sourceFileExclude>io/stave/backup/**</sourceFileExclude>
+                <sourceFileExclude>io/stave/cluster/**</sourceFileExclude>
+                <sourceFileExclude>io/stave/replica/**</sourceFileExclude>
+              </sourceFileExcludes>
+              <!-- As for the compiler. -->
+              <additionalOptions>--add-reads io.stave=ALL-UNNAMED</additionalOptions>
+              <notimestamp>true</notimestamp>
+              <detectOfflineLinks>false</detectOfflineLinks>
+            </configuration>
+            <executions>
+              <execution>
+                <id>everything-public-is-documented</id>
+                <phase>verify</phase>
+                <goals>
+                  <goal>jar</goal>
+                </goals>
+              </execution>
+            </executions>
+          </plugin>
+        </plugins>
+      </build>
+    </profile>
     <profile>
       <!-- Lincheck rewrites all classes of its JVM, which takes a minute where many tests have run: it gets JVMs of its own. With -Dtest, the run
            above does all that is asked for. -->
@@ -1273,6 +1215,7 @@
               </execution>
               <execution>
                 <id>lincheck</id>
+                <phase>${stave.test.phase}</phase>
                 <goals>
                   <goal>test</goal>
                 </goals>
@@ -1281,6 +1224,237 @@
                   <includes combine.self="override">
                     <include>**/*LincheckTest.java</include>
                   </includes>
+                </configuration>
+              </execution>
+            </executions>
+          </plugin>
+        </plugins>
+      </build>
+    </profile>
+    <profile>
+      <!-- The official tests of JCache (JSR 107) and nothing else. They talk to servers of their own, on this machine. -->
+      <id>jcache</id>
+      <activation>
+        <property>
+          <name>jcache</name>
+        </property>
+      </activation>
+      <dependencies>
+        <dependency>
+          <groupId>javax.cache</groupId>
+          <artifactId>cache-tests</artifactId>
+          <version>${jcache.version}</version>
+          <scope>test</scope>
+        </dependency>
+        <dependency>
+          <groupId>javax.cache</groupId>
+          <artifactId>cache-tests</artifactId>
+          <version>${jcache.version}</version>
+          <classifier>tests</classifier>
+          <scope>test</scope>
+        </dependency>
+        <dependency>
+          <groupId>org.junit.vintage</groupId>
+          <artifactId>junit-vintage-engine</artifactId>
+          <scope>test</scope>
+        </dependency>
+        <dependency>
+          <groupId>org.hamcrest</groupId>
+          <artifactId>hamcrest</artifactId>
+          <version>2.2</version>
+          <scope>test</scope>
+        </dependency>
+      </dependencies>
+      <build>
+        <plugins>
+          <plugin>
+            <groupId>org.apache.maven.plugins</groupId>
+            <artifactId>maven-compiler-plugin</artifactId>
+            <executions>
+              <execution>
+                <id>default-testCompile</id>
+                <phase>none</phase>
+              </execution>
+            </executions>
+          </plugin>
+          <plugin>
+            <groupId>org.apache.maven.plugins</groupId>
+            <artifactId>maven-surefire-plugin</artifactId>
+            <executions>
+              <execution>
+                <id>lincheck</id>
+                <phase>none</phase>
+              </execution>
+              <execution>
+                <id>default-test</id>
+                <configuration>
+                  <forkCount>1</forkCount>
+                  <workingDirectory>${project.build.directory}/jcache</workingDirectory>
+                  <includeJUnit5Engines>
+                    <engine>junit-vintage</engine>
+                  </includeJUnit5Engines>
+                  <dependenciesToScan>
+                    <dependency>javax.cache:cache-tests</dependency>
+                  </dependenciesToScan>
+                  <includes combine.self="override">
+                    <include>org/jsr107/tck/**/*Test.java</include>
+                  </includes>
+                  <excludes combine.self="override">
+                    <!-- Those who inject caches bring what interprets the annotations. -->
+                    <exclude>org/jsr107/tck/annotation/**</exclude>
+                  </excludes>
+                  <systemPropertyVariables>
+                    <javax.cache.spi.CachingProvider>io.stave.cache.JCacheProvider</javax.cache.spi.CachingProvider>
+                    <stave.cache.classes>domain.*</stave.cache.classes>
+                    <org.jsr107.tck.support.server.address>127.0.0.1</org.jsr107.tck.support.server.address>
+                    <java.net.preferIPv4Stack>true</java.net.preferIPv4Stack>
+                    <!-- What 'unwrap' is to give. -->
+                    <javax.cache.Cache>io.stave.cache.JCache</javax.cache.Cache>
+                    <javax.cache.Cache.Entry>javax.cache.Cache$Entry</javax.cache.Cache.Entry>
+                    <javax.cache.CacheManager>io.stave.cache.JCacheManager</javax.cache.CacheManager>
+                    <javax.cache.event.CacheEntryEvent>javax.cache.event.CacheEntryEvent</javax.cache.event.CacheEntryEvent>
+                  </systemPropertyVariables>
+                </configuration>
+              </execution>
+            </executions>
+          </plugin>
+        </plugins>
+      </build>
+    </profile>
+    <profile>
+      <!-- The benchmarks, and the comparison with other stores, with their tests: 150 MB that nobody else needs. -->
+      <id>bench</id>
+      <activation>
+        <property>
+          <name>bench</name>
+        </property>
+      </activation>
+      <properties>
+        <stave.test.excluded>none</stave.test.excluded>
+      </properties>
+      <dependencies>
+        <dependency>
+          <groupId>org.openjdk.jmh</groupId>
+          <artifactId>jmh-core</artifactId>
+          <version>${jmh.version}</version>
+          <scope>test</scope>
+        </dependency>
+
+        <!-- The comparison. Nothing here reaches those who embed the library. -->
+        <dependency>
+          <groupId>org.rocksdb</groupId>
+          <artifactId>rocksdbjni</artifactId>
+          <version>${rocksdb.version}</version>
+          <scope>test</scope>
+        </dependency>
+        <dependency>
+          <groupId>org.lmdbjava</groupId>
+          <artifactId>lmdbjava</artifactId>
+          <version>${lmdbjava.version}</version>
+          <scope>test</scope>
+        </dependency>
+        <dependency>
+          <groupId>com.h2database</groupId>
+          <artifactId>h2-mvstore</artifactId>
+          <version>${h2-mvstore.version}</version>
+          <scope>test</scope>
+        </dependency>
+        <dependency>
+          <groupId>org.jetbrains.xodus</groupId>
+          <artifactId>xodus-environment</artifactId>
+          <version>${xodus.version}</version>
+          <scope>test</scope>
+          <exclusions>
+            <!-- The version that Lincheck brings serves both. -->
+            <exclusion>
+              <groupId>org.jetbrains.kotlin</groupId>
+              <artifactId>*</artifactId>
+            </exclusion>
+          </exclusions>
+        </dependency>
+        <dependency>
+          <groupId>org.mapdb</groupId>
+          <artifactId>mapdb</artifactId>
+          <version>${mapdb.version}</version>
+          <scope>test</scope>
+          <exclusions>
+            <!-- The version that Lincheck brings serves both. -->
+            <exclusion>
+              <groupId>org.jetbrains.kotlin</groupId>
+              <artifactId>*</artifactId>
+            </exclusion>
+          </exclusions>
+        </dependency>
+        <dependency>
+          <groupId>site.ycsb</groupId>
+          <artifactId>core</artifactId>
+          <version>${ycsb.version}</version>
+          <scope>test</scope>
+          <exclusions>
+            <exclusion>
+              <groupId>org.apache.htrace</groupId>
+              <artifactId>htrace-core4</artifactId>
+            </exclusion>
+            <exclusion>
+              <groupId>org.codehaus.jackson</groupId>
+              <artifactId>jackson-mapper-asl</artifactId>
+            </exclusion>
+            <exclusion>
+              <groupId>org.codehaus.jackson</groupId>
+              <artifactId>jackson-core-asl</artifactId>
+            </exclusion>
+          </exclusions>
+        </dependency>
+        <dependency>
+          <groupId>org.jfree</groupId>
+          <artifactId>jfreechart</artifactId>
+          <version>${jfreechart.version}</version>
+          <scope>test</scope>
+        </dependency>
+        <dependency>
+          <groupId>org.apache.xmlgraphics</groupId>
+          <artifactId>batik-svggen</artifactId>
+          <version>${batik.version}</version>
+          <scope>test</scope>
+        </dependency>
+      </dependencies>
+      <build>
+        <plugins>
+          <plugin>
+            <groupId>org.apache.maven.plugins</groupId>
+            <artifactId>maven-compiler-plugin</artifactId>
+            <executions>
+              <execution>
+                <id>default-testCompile</id>
+                <configuration>
+                  <proc combine.self="override"/>
+                  <annotationProcessorPaths>
+                    <path>
+                      <groupId>org.openjdk.jmh</groupId>
+                      <artifactId>jmh-generator-annprocess</artifactId>
+                      <version>${jmh.version}</version>
+                    </path>
+                  </annotationProcessorPaths>
+                  <annotationProcessors>
+                    <annotationProcessor>org.openjdk.jmh.generators.BenchmarkProcessor</annotationProcessor>
+                  </annotationProcessors>
+                </configuration>
+              </execution>
+            </executions>
+          </plugin>
+          <plugin>
+            <groupId>org.codehaus.mojo</groupId>
+            <artifactId>build-helper-maven-plugin</artifactId>
+            <executions>
+              <execution>
+                <id>jmh-sources</id>
+                <goals>
+                  <goal>add-test-source</goal>
+                </goals>
+                <configuration>
+                  <sources>
+                    <source>src/jmh/java</source>
+                  </sources>
                 </configuration>
               </execution>
             </executions>
@@ -1319,6 +1493,63 @@
         <jqwik.tries.default>2000</jqwik.tries.default>
         <stave.test.seconds>0</stave.test.seconds>
       </properties>
+    </profile>
+    <profile>
+      <!-- Signs, and makes what a public repository takes: see docs/RELEASING.md. -->
+      <id>release</id>
+      <build>
+        <plugins>
+          <plugin>
+            <groupId>org.apache.maven.plugins</groupId>
+            <artifactId>maven-enforcer-plugin</artifactId>
+            <executions>
+              <execution>
+                <id>ready-to-be-published</id>
+                <goals>
+                  <goal>enforce</goal>
+                </goals>
+                <configuration>
+                  <rules>
+                    <requireReleaseVersion/>
+                    <requireProperty>
+                      <property>project.url</property>
+                      <regex>https://.+</regex>
+                      <regexMessage>pom.xml does not say where the project is: fill in its url, and that of scm</regexMessage>
+                    </requireProperty>
+                    <requireProperty>
+                      <property>project.scm.url</property>
+                      <regex>https://.+</regex>
+                      <regexMessage>pom.xml does not say where the sources are: fill in the url of scm</regexMessage>
+                    </requireProperty>
+                  </rules>
+                </configuration>
+              </execution>
+            </executions>
+          </plugin>
+          <plugin>
+            <groupId>org.apache.maven.plugins</groupId>
+            <artifactId>maven-gpg-plugin</artifactId>
+            <version>3.2.8</version>
+            <executions>
+              <execution>
+                <goals>
+                  <goal>sign</goal>
+                </goals>
+              </execution>
+            </executions>
+          </plugin>
+          <plugin>
+            <groupId>org.sonatype.central</groupId>
+            <artifactId>central-publishing-maven-plugin</artifactId>
+            <version>0.12.0</version>
+            <extensions>true</extensions>
+            <configuration>
+              <!-- What it makes is looked at, and then uploaded by hand. -->
+              <skipUpload>true</skipUpload>
+            </configuration>
+          </plugin>
+        </plugins>
+      </build>
     </profile>
   </profiles>
 </project>

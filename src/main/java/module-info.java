@@ -1,6 +1,7 @@
 /**
- * Stave, an embeddable, durable key-value store. Only {@code io.stave} is for use from outside,
- * {@code io.stave.metrics} for those who measure with Micrometer, and {@code io.stave.spring} for Spring Boot.
+ * Stave, an embeddable, durable key-value store. Only {@code io.stave} is for use from outside, {@code io.stave.cache}
+ * for caches, {@code io.stave.metrics} for those who measure with Micrometer, and {@code io.stave.spring} for Spring
+ * Boot.
  *
  * @since 0.1
  */
@@ -9,7 +10,6 @@ module io.stave {
     requires jdk.unsupported; // invokeCleaner, the only way to free a mapping before JDK 22
     requires static chronicle.bytes; // the keydir of Chronicle Maps only
     requires static chronicle.map; // likewise
-    requires static chronicle.wire; // likewise
     requires static com.fasterxml.jackson.core; // the command line only
     requires static info.picocli; // likewise
     requires static io.netty.buffer; // the server only
@@ -29,9 +29,10 @@ module io.stave {
     requires static spring.boot; // likewise
     requires static spring.boot.autoconfigure; // likewise
     requires static spring.boot.health; // likewise
-    requires static spring.context; // likewise
+    requires static spring.context; // likewise, and caches of Spring
 
     exports io.stave;
+    exports io.stave.cache;
     exports io.stave.metrics;
     exports io.stave.spring;
 }

@@ -40,6 +40,10 @@ public class PutBenchmark {
     @Param({"OS", "INTERVAL", "SYNC"})
     String durability;
 
+    /** Threads that wait for changes and take them over, as they come. */
+    @Param("0")
+    int followers;
+
     private FilledStore store;
     private byte[] value;
 
@@ -60,6 +64,22 @@ public class PutBenchmark {
                     case "INTERVAL" -> Durability.interval(Duration.ofMillis(10));
                     default -> Durability.SYNC;
                 });
+        for (int i = 0; i < followers; i++) {
+            Thread follower = new Thread(this::follow);
+            follower.setDaemon(true);
+            follower.start();
+        }
+    }
+
+    private void follow() {
+        long present = store.stave.stats().lastVersion();
+        try (Changes.Cursor changes = store.stave.changes(new byte[0]).after(present)) {
+            while (true) {
+                Change unused = changes.next(Duration.ofMinutes(1));
+            }
+        } catch (StoreClosedException e) {
+            // The trial is over.
+        }
     }
 
     @TearDown(Level.Trial)

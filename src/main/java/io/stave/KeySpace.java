@@ -28,9 +28,6 @@ import org.jspecify.annotations.Nullable;
  */
 public final class KeySpace {
 
-    /** So many bytes of deletes make one batch: writers of other keys hardly notice. */
-    private static final int CLEARED_TOGETHER = 64 * 1024;
-
     private final Stave store;
     private final String name;
     private final byte[] prefix;
@@ -145,21 +142,31 @@ public final class KeySpace {
     }
 
     /**
-     * Removes all keys, in batches and in order: a crash, or a reader, may find the first ones gone and the others
-     * there. A key that is put meanwhile may be removed or not.
+     * Removes all keys of this space between two bounds, as {@link Stave#deleteRange(byte[], byte[])}.
+     *
+     * @param from the smallest key, if it exists; null to begin with the first there is
+     * @param to the key to end before; null to end with the last there is
+     * @return how many keys were removed
+     * @since 0.3
      */
+    public long deleteRange(byte @Nullable [] from, byte @Nullable [] to) {
+        return store.deleteRange(from == null ? prefix : key(from), to == null ? end() : key(to));
+    }
+
+    /**
+     * Removes all keys of this space that begin with some bytes, as {@link Stave#deletePrefix(byte[])}.
+     *
+     * @param prefix what the keys begin with; empty for all
+     * @return how many keys were removed
+     * @since 0.3
+     */
+    public long deletePrefix(byte[] prefix) {
+        return store.deletePrefix(key(prefix));
+    }
+
+    /** Removes all keys, as {@link Stave#deletePrefix(byte[])}. */
     public void clear() {
-        Batch deletes = new Batch();
-        try (Range.Cursor<byte[]> keys = store.prefix(prefix).keys()) {
-            while (keys.hasNext()) {
-                deletes.delete(keys.next());
-                if (deletes.bytes() >= CLEARED_TOGETHER) {
-                    store.apply(deletes);
-                    deletes.clear();
-                }
-            }
-        }
-        store.apply(deletes);
+        long unused = store.deletePrefix(prefix);
     }
 
     /**

@@ -4,6 +4,7 @@ import java.time.Duration;
 import java.time.InstantSource;
 import java.util.Objects;
 import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
 
 /**
  * How a store is opened. Immutable: each setter returns a changed copy, and one instance can open any number of stores.
@@ -40,6 +41,7 @@ public final class Options {
     private final int blobThreshold;
     private final int blobChunkLength;
     private final Duration uploadLifetime;
+    private final @Nullable Duration keepChanges;
     private final Keydir keydir;
 
     private Options(Builder builder) {
@@ -55,6 +57,7 @@ public final class Options {
         blobThreshold = builder.blobThreshold;
         blobChunkLength = builder.blobChunkLength;
         uploadLifetime = builder.uploadLifetime;
+        keepChanges = builder.keepChanges;
         keydir = builder.keydir;
     }
 
@@ -72,6 +75,10 @@ public final class Options {
         int blobThreshold = Stave.MAX_VALUE_LENGTH;
         int blobChunkLength = (int) (8 * MIB);
         Duration uploadLifetime = Duration.ofDays(7);
+
+        @Nullable
+        Duration keepChanges;
+
         Keydir keydir = Keydir.COMPACT;
 
         Builder() {}
@@ -89,6 +96,7 @@ public final class Options {
             blobThreshold = from.blobThreshold;
             blobChunkLength = from.blobChunkLength;
             uploadLifetime = from.uploadLifetime;
+            keepChanges = from.keepChanges;
             keydir = from.keydir;
         }
     }
@@ -363,6 +371,30 @@ public final class Options {
         return with(builder -> builder.uploadLifetime = lifetime);
     }
 
+    /** {@return how long deletes stay for those who follow the store; null, the default, is a day if anybody does} */
+    public @Nullable Duration keepChanges() {
+        return keepChanges;
+    }
+
+    /**
+     * Sets how long merges keep deletes, and what is left of values that have expired, for those who follow the
+     * {@linkplain Stave#changes(byte[]) changes} of the store: so long a reader may be away. Each takes 20 bytes and
+     * the length of its key. If this is not set, they stay for a day, but only while somebody follows the store in this
+     * process, and for a day after. So set it where only other processes follow. While the disk is nearly full nothing
+     * is kept, and readers are told.
+     *
+     * @param time the time; zero to keep nothing
+     * @return a copy with this setting
+     * @throws IllegalArgumentException if it is negative
+     * @since 0.2
+     */
+    public Options keepChanges(Duration time) {
+        if (time.isNegative()) {
+            throw new IllegalArgumentException("keepChanges must not be negative: " + time);
+        }
+        return with(builder -> builder.keepChanges = time);
+    }
+
     private static IllegalArgumentException outOfRange(String name, long bytes, long min, long max) {
         return new IllegalArgumentException(name + " must be from " + min + " to " + max + " bytes: " + bytes);
     }
@@ -383,6 +415,7 @@ public final class Options {
                 && blobThreshold == that.blobThreshold
                 && blobChunkLength == that.blobChunkLength
                 && uploadLifetime.equals(that.uploadLifetime)
+                && Objects.equals(keepChanges, that.keepChanges)
                 && keydir == that.keydir;
     }
 
@@ -401,6 +434,7 @@ public final class Options {
                 blobThreshold,
                 blobChunkLength,
                 uploadLifetime,
+                keepChanges,
                 keydir);
     }
 

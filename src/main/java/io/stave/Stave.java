@@ -327,6 +327,69 @@ public interface Stave extends StaveReader {
         return delete(key, expectedVersion, WriteOptions.defaults());
     }
 
+    // ------------------------------------------------------------------------------------------- range deletes
+
+    /**
+     * Removes all keys between two bounds, in the order of {@link #range}. Walks over the keys, without their values,
+     * and writes a record of 20 bytes and the key for each; merges then free the space.
+     *
+     * <p>Each key is removed as by {@link #delete(byte[])}, but not all at one moment: they go in batches of 64 KiB, so
+     * that other writers hardly wait, and a reader, or a crash, may find the first ones gone and the others there. A
+     * key that is put during this call may be removed or not. When the call returns, all are gone that were there when
+     * it began, as durable as one delete with these options; it takes one force. If it throws, call it again.
+     *
+     * <p>To remove them all at one moment, put them into one {@link Batch}, which has room for a million keys of 40
+     * bytes:
+     *
+     * <pre>{@code
+     * Batch all = new Batch();
+     * try (Range.Cursor<byte[]> keys = store.prefix(prefix).keys()) {
+     *     keys.forEachRemaining(all::delete);
+     * }
+     * store.apply(all);
+     * }</pre>
+     *
+     * @param from the smallest key, if it exists; null to begin with the first there is
+     * @param to the key to end before; null to end with the last there is
+     * @param options what these writes do differently
+     * @return how many keys were removed
+     * @since 0.3
+     */
+    default long deleteRange(byte @Nullable [] from, byte @Nullable [] to, WriteOptions options) {
+        return RangeDelete.run(this, range(from, to), options);
+    }
+
+    /**
+     * Removes all keys between two bounds: {@link #deleteRange(byte[], byte[], WriteOptions)} with the store's options.
+     *
+     * @since 0.3
+     */
+    default long deleteRange(byte @Nullable [] from, byte @Nullable [] to) {
+        return deleteRange(from, to, WriteOptions.defaults());
+    }
+
+    /**
+     * Removes all keys that begin with some bytes, as {@link #deleteRange(byte[], byte[], WriteOptions)}.
+     *
+     * @param prefix what the keys begin with; empty for all
+     * @param options what these writes do differently
+     * @return how many keys were removed
+     * @since 0.3
+     */
+    default long deletePrefix(byte[] prefix, WriteOptions options) {
+        return RangeDelete.run(this, prefix(prefix), options);
+    }
+
+    /**
+     * Removes all keys that begin with some bytes: {@link #deletePrefix(byte[], WriteOptions)} with the store's
+     * options.
+     *
+     * @since 0.3
+     */
+    default long deletePrefix(byte[] prefix) {
+        return deletePrefix(prefix, WriteOptions.defaults());
+    }
+
     // ------------------------------------------------------------------------------------------------- updates
 
     /**

@@ -107,6 +107,18 @@ public interface StaveReader extends AutoCloseable {
     }
 
     /**
+     * The changes of keys that begin with some bytes, to be followed as they come. Whoever has opened the store for
+     * reading only follows what another process writes.
+     *
+     * @param prefix what the keys begin with; empty for all
+     * @return them, to begin behind some version
+     * @since 0.2
+     */
+    default Changes changes(byte[] prefix) {
+        throw new UnsupportedOperationException("this store does not show its changes");
+    }
+
+    /**
      * {@return the store in figures, as of now; takes time in proportion to the number of segments. Where the store is
      * open for reading only they are those of the moment shown, and all figures of writes, forces and merges are 0}
      */

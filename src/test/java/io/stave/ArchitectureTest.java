@@ -45,6 +45,11 @@ class ArchitectureTest {
     /** The contract: those who implement or use a whole store may see it, the packages below may not. */
     private static final String CONTRACT = "io.stave.Stave";
 
+    /** What those parts of the cluster may use that look after it as a whole. */
+    private static final String[] BELOW_CONTROL = {
+        "cluster.machine", "cluster.wire", "cluster.node", "cluster.group", "cluster.route", "cluster.members"
+    };
+
     /**
      * Every package there may be, with all it may use beside itself and the value types of {@link #API}. A package or
      * an arrow that is missing here is a decision to be taken, not a line to be added in passing.
@@ -54,10 +59,17 @@ class ArchitectureTest {
             // The keydir to compare with, io to read without a lock, and the package that repairs.
             Map.entry("cli", Set.of("hint", "segment", "blob", "manifest", "keydir", "io", "engine.repair")),
             Map.entry("metrics", Set.of()),
+            Map.entry("cache", Set.of()),
             Map.entry("spring", Set.of("metrics")),
             Map.entry("service", Set.of()),
             // To make place for a checkpoint where that of another store lies.
-            Map.entry("replica", Set.of("service", "metrics", "io")),
+            Map.entry("replica", Set.of("service", "replica.form", "replica.feed", "io")),
+            Map.entry("replica.form", Set.of("service")),
+            Map.entry("replica.feed", Set.of("service")),
+            Map.entry("replica.procedures", Set.of("service", "replica")),
+            Map.entry(
+                    "replica.local",
+                    Set.of("service", "replica", "replica.form", "replica.feed", "replica.procedures", "metrics")),
             // To say what is wrong with a file, and the name of the machine; to bring shards together.
             Map.entry("backup", Set.of("io", "service", "replica")),
             partOfCluster("cluster.machine"),
@@ -66,20 +78,15 @@ class ArchitectureTest {
             partOfCluster("cluster.group", "cluster.machine", "cluster.wire", "cluster.node"),
             partOfCluster("cluster.route", "cluster.machine", "cluster.wire", "cluster.node", "cluster.group"),
             partOfCluster(
-                    "cluster.control",
+                    "cluster.members",
                     "cluster.machine",
                     "cluster.wire",
                     "cluster.node",
                     "cluster.group",
                     "cluster.route"),
-            partOfCluster(
-                    "cluster.handoff",
-                    "cluster.machine",
-                    "cluster.wire",
-                    "cluster.node",
-                    "cluster.group",
-                    "cluster.route",
-                    "cluster.control"),
+            partOfCluster("cluster.control", BELOW_CONTROL),
+            partOfCluster("cluster.backup", BELOW_CONTROL),
+            partOfCluster("cluster.handoff", BELOW_CONTROL),
             partOfCluster(
                     "cluster",
                     "cluster.machine",
@@ -87,7 +94,9 @@ class ArchitectureTest {
                     "cluster.node",
                     "cluster.group",
                     "cluster.route",
+                    "cluster.members",
                     "cluster.control",
+                    "cluster.backup",
                     "cluster.handoff"),
             Map.entry(
                     "server",
@@ -96,7 +105,6 @@ class ArchitectureTest {
                             "server.migrate",
                             "server.common",
                             "service",
-                            "replica",
                             "cluster",
                             "cluster.node",
                             "cli",
@@ -108,10 +116,12 @@ class ArchitectureTest {
                             "server.http",
                             "server.redis",
                             "server.redis.commands",
+                            "server.redis.scripts",
+                            "server.redis.channels",
                             "server.common",
                             "server.figures",
                             "service",
-                            "replica",
+                            "replica.local",
                             "cluster",
                             "cluster.node",
                             "cli",
@@ -139,14 +149,43 @@ class ArchitectureTest {
             // To read durations as the command line does.
             Map.entry(
                     "server.http.routes",
-                    Set.of("server.http.exchange", "server.common", "server.figures", "service", "replica", "cli")),
+                    Set.of(
+                            "server.http.exchange",
+                            "server.common",
+                            "server.figures",
+                            "service",
+                            "replica.local",
+                            "cli")),
             // To write JSON likewise.
             Map.entry("server.http.exchange", Set.of("server.common", "server.figures", "service", "cli")),
-            Map.entry("server.migrate", Set.of("cli")),
+            // A copy is written as a server does.
+            Map.entry("server.migrate", Set.of("cli", "service", "replica.local", "server.http.routes")),
             Map.entry(
                     "server.redis.commands",
-                    Set.of("server.redis", "server.redis.resp", "server.common", "server.figures", "service")),
-            Map.entry("server.redis", Set.of("server.redis.resp", "server.common", "server.figures", "service")),
+                    Set.of(
+                            "server.redis",
+                            "server.redis.resp",
+                            "server.redis.scripts",
+                            "server.redis.channels",
+                            "server.common",
+                            "server.figures",
+                            "service")),
+            Map.entry(
+                    "server.redis.scripts",
+                    Set.of(
+                            "server.redis",
+                            "server.redis.resp",
+                            "server.lua",
+                            "server.lua.library",
+                            "server.common",
+                            "service")),
+            // An interpreter, which knows nothing of servers.
+            Map.entry("server.lua", Set.of()),
+            Map.entry("server.lua.library", Set.of("server.lua")),
+            Map.entry(
+                    "server.redis",
+                    Set.of("server.redis.resp", "server.redis.channels", "server.common", "server.figures", "service")),
+            Map.entry("server.redis.channels", Set.of("server.redis.resp", "server.common", "service")),
             Map.entry("server.redis.resp", Set.of("server.common", "service")),
             // The tokens of all nodes, and files that are forced.
             Map.entry(
@@ -162,6 +201,7 @@ class ArchitectureTest {
                     "engine.disk",
                     "engine.read",
                     "engine.range",
+                    "engine.changes",
                     "engine.snapshot",
                     "engine.log",
                     "engine.write",
@@ -185,6 +225,7 @@ class ArchitectureTest {
                     "engine.common",
                     "engine.segments",
                     "engine.read",
+                    "engine.changes",
                     "engine.recovery",
                     "engine.stats"),
             uses(
@@ -216,6 +257,7 @@ class ArchitectureTest {
                     "engine.log"),
             uses("engine.log", "engine.common", "engine.segments", "engine.disk", "engine.read"),
             uses("engine.snapshot", "engine.common", "engine.segments", "engine.read", "engine.range"),
+            uses("engine.changes", "engine.common", "engine.segments", "engine.read", "engine.range"),
             uses("engine.range", "engine.common", "engine.segments", "engine.read"),
             uses("engine.read", "engine.common", "engine.segments"),
             uses("engine.disk", "engine.common", "engine.segments"),
@@ -233,12 +275,13 @@ class ArchitectureTest {
     private static final int MOST_CLASSES = 25;
 
     private static final Set<String> USERS_OF_THE_CONTRACT =
-            Set.of(API, "engine", "cli", "metrics", "spring", "replica", "cluster");
+            Set.of(API, "engine", "cli", "cache", "metrics", "spring", "replica", "cluster");
 
     /** What the library jar leaves out: their dependencies do not reach those who embed the library. */
     private static final Set<String> NOT_LIBRARY = Set.of("cli", "server", "service", "replica", "cluster", "backup");
 
-    private static final Set<String> EXPORTED = Set.of("io.stave", "io.stave.metrics", "io.stave.spring");
+    private static final Set<String> EXPORTED =
+            Set.of("io.stave", "io.stave.cache", "io.stave.metrics", "io.stave.spring");
 
     /** What a JVM needs to run the library, and what only compiling, the command line, the meters or events need. */
     private static final Set<String> REQUIRED = Set.of("java.base", "jdk.unsupported", "org.agrona");
@@ -246,7 +289,6 @@ class ArchitectureTest {
     private static final Set<String> REQUIRED_STATICALLY = Set.of(
             "chronicle.bytes",
             "chronicle.map",
-            "chronicle.wire",
             "com.fasterxml.jackson.core",
             "info.picocli",
             "io.netty.buffer",
@@ -292,7 +334,7 @@ class ArchitectureTest {
     @Test
     void packagesOfServerAndClusterAreSmall() {
         Map<String, Long> sizes = classes.stream()
-                .filter(type -> type.getPackageName().matches("io\\.stave\\.(server|service|cluster)(\\..*)?"))
+                .filter(type -> type.getPackageName().matches("io\\.stave\\.(server|service|replica|cluster)(\\..*)?"))
                 .filter(type -> !packageOf(type).equals("server.grpc"))
                 .filter(type -> type.isTopLevelClass() && !type.getSimpleName().equals("package-info"))
                 .collect(groupingBy(JavaClass::getPackageName, counting()));
@@ -460,9 +502,22 @@ class ArchitectureTest {
     @Test
     void onlyItsPackageKnowsSpring() {
         noClasses()
-                .that(describe("are not for Spring", type -> !packageOf(type).equals("spring")))
+                .that(describe(
+                        "are not for Spring",
+                        type -> !packageOf(type).equals("spring")
+                                && !outermost(type).startsWith(ROOT + ".cache.SpringCache")))
                 .should()
                 .dependOnClassesThat(resideInAnyPackage("org.springframework..", ROOT + ".spring.."))
+                .check(classes);
+    }
+
+    /** Whoever uses the caches of Spring has not brought it. */
+    @Test
+    void onlyItsClassesKnowJCache() {
+        noClasses()
+                .that(describe("are not for JCache", type -> !outermost(type).startsWith(ROOT + ".cache.JCache")))
+                .should()
+                .dependOnClassesThat(resideInAPackage("javax.cache.."))
                 .check(classes);
     }
 
@@ -579,12 +634,12 @@ class ArchitectureTest {
     }
 
     /**
-     * The package name below {@code io.stave}, or {@link #API}. Engine, cluster and server are many rooms; of another
-     * package those below it are a part, and so are those that are generated for gRPC.
+     * The package name below {@code io.stave}, or {@link #API}. Engine, replica, cluster and server are many rooms; of
+     * another package those below it are a part, and so are those that are generated for gRPC.
      */
     private static String packageOf(JavaClass type) {
         String program = programOf(type);
-        if (!Set.of("engine", "cluster", "server").contains(program)) {
+        if (!Set.of("engine", "replica", "cluster", "server").contains(program)) {
             return program;
         }
         String name = type.getPackageName().substring(ROOT.length() + 1);
@@ -607,7 +662,8 @@ class ArchitectureTest {
 
     /** A package of the cluster, with those of it that it may use beside what a server on its own has. */
     private static Map.Entry<String, Set<String>> partOfCluster(String name, String... others) {
-        Set<String> allowed = new HashSet<>(Set.of("service", "replica", "backup", "metrics"));
+        Set<String> allowed = new HashSet<>(Set.of(
+                "service", "replica", "replica.form", "replica.feed", "replica.procedures", "backup", "metrics"));
         allowed.addAll(Set.of(others));
         return Map.entry(name, Set.copyOf(allowed));
     }

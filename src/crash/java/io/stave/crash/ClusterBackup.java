@@ -36,16 +36,17 @@ final class ClusterBackup implements AutoCloseable {
     void addTo(List<KeyHistory> histories, long start, long end) {
         for (KeyHistory history : histories) {
             String key = history.key();
-            Long value = key.contains("pair") ? pair(key) : number(get(key), key.contains("count"));
+            List<String> halves = KeyReader.halves(key);
+            Long value = halves.isEmpty() ? number(get(key), key.contains("count")) : pair(halves);
             if (value != null) {
                 history.add(new Operation(Kind.READ, 0, value, start, end, "backup", false));
             }
         }
     }
 
-    private Long pair(String key) {
-        Long one = number(get("{" + key + "}a"), true);
-        Long other = number(get("{" + key + "}b"), true);
+    private Long pair(List<String> halves) {
+        Long one = number(get(halves.get(0)), true);
+        Long other = number(get(halves.get(1)), true);
         if (one == null || !one.equals(other)) {
             throw new AssertionError("the backup has half of a transaction: " + one + " and " + other);
         }

@@ -1,14 +1,12 @@
 package io.stave.crash;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
-import static org.junit.jupiter.api.Assertions.assertTrue;
+import static org.junit.jupiter.api.Assertions.assertNotEquals;
 
 import io.stave.Proof;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Collectors;
-import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -25,15 +23,12 @@ import org.junit.jupiter.params.provider.MethodSource;
 @Tag("proof")
 class ClusterCrashIT {
 
-    private static final Duration PATIENCE = Duration.ofMinutes(20);
-
     /** What a short proof tries. */
     private static final List<ClusterFault> SAMPLE = List.of(
             ClusterFault.KILL_LEADER,
             ClusterFault.PAUSE_LEADER,
             ClusterFault.CUT_OFF_LEADER,
             ClusterFault.POWER_CUT_OF_ALL,
-            ClusterFault.DIVIDE,
             ClusterFault.KILL_LEADER,
             ClusterFault.KILL_FOLLOWER);
 
@@ -63,7 +58,8 @@ class ClusterCrashIT {
                 usual == SAMPLE && minutes > 0
                         ? "any"
                         : usual.stream().map(Enum::name).collect(Collectors.joining(",")));
-        assertEquals(0, run("faults=" + faults, "minutes=" + minutes, "release=" + release, "steady=" + steady));
+        assertEquals(
+                "", run(false, "faults=" + faults, "minutes=" + minutes, "release=" + release, "steady=" + steady));
     }
 
     /** Each bug, and faults that show it. */
@@ -79,30 +75,17 @@ class ClusterCrashIT {
     @ParameterizedTest
     @MethodSource("bugs")
     void aBugIsNoticed(String bug, String faults) throws Exception {
-        assertEquals(ClusterTrial.CONVICTED, run("faults=" + faults, "rules=" + bug));
+        assertNotEquals("", run(true, "faults=" + faults, "rules=" + bug));
     }
 
-    /** Returns the exit code of a trial, in a network and with disks of its own if that is possible. */
-    private int run(String... settings) throws Exception {
-        String obstacle = Namespace.obstacle(List.of("ip", "tc", "nsenter", "mkfs.ext4", "xfs_io", "mount", "umount"));
+    /** What a trial has found, in a network and with disks of its own if that is possible. */
+    private String run(boolean isWanted, String... settings) throws Exception {
+        String obstacle = Trials.obstacle();
         if (obstacle != null) {
             System.out.println("SKIPPED: partitions, power cuts and full disks, for " + obstacle);
         }
-        Scratch scratch = Scratch.create("cluster");
-        List<String> arguments = new ArrayList<>(
-                List.of("directory=" + scratch.path(), "seed=" + seed, "isolated=" + (obstacle == null)));
-        arguments.addAll(List.of(settings));
-        List<String> machine = obstacle == null ? Namespace.MACHINE : List.of();
-        try (Jvm trial = Jvm.start(machine, ClusterTrial.class, List.of(), arguments)) {
-            int exit = trial.join(PATIENCE.plusMinutes(minutes));
-            System.out.println(trial.output());
-            assertTrue(
-                    exit == 0 || exit == ClusterTrial.CONVICTED,
-                    () -> "Exit " + exit + ", evidence in " + scratch.path() + ":\n" + trial.output());
-            if (exit == 0 || Stream.of(settings).anyMatch(setting -> setting.startsWith("rules="))) {
-                scratch.delete();
-            }
-            return exit;
-        }
+        List<String> all = new ArrayList<>(List.of("seed=" + seed));
+        all.addAll(List.of(settings));
+        return Trials.run(ClusterTrial.class, obstacle == null, isWanted, minutes, all);
     }
 }

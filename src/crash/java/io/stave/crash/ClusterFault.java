@@ -196,7 +196,7 @@ enum ClusterFault {
     DIVIDE(true, false) {
         @Override
         void strike(TestCluster cluster, SplittableRandom random) throws IOException, InterruptedException {
-            cluster.divide();
+            cluster.operator.divide();
             TimeUnit.MILLISECONDS.sleep(random.nextInt(5_000));
             cluster.kill(random.nextInt(TestCluster.NODES));
         }
@@ -206,7 +206,7 @@ enum ClusterFault {
         @Override
         void strike(TestCluster cluster, SplittableRandom random) throws IOException, InterruptedException {
             int node = random.nextInt(TestCluster.NODES);
-            cluster.remove(node);
+            cluster.operator.remove(node);
             cluster.kill(node);
             cluster.wipe(node);
             cluster.awaitWrite();
@@ -217,14 +217,14 @@ enum ClusterFault {
     GROW_AND_SHRINK(true, true) {
         @Override
         void strike(TestCluster cluster, SplittableRandom random) throws IOException, InterruptedException {
-            cluster.grow();
+            cluster.operator.grow();
             strikeAnother(cluster, random);
             cluster.awaitMembers();
             strikeAnother(cluster, random);
             cluster.awaitMembers();
-            cluster.shrink();
+            cluster.operator.shrink();
             strikeAnother(cluster, random);
-            cluster.awaitShrunk();
+            cluster.operator.awaitShrunk();
         }
 
         private void strikeAnother(TestCluster cluster, SplittableRandom random)

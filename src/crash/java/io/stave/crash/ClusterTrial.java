@@ -6,7 +6,6 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.EnumMap;
 import java.util.EnumSet;
-import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -23,7 +22,6 @@ public final class ClusterTrial {
     static final int CONVICTED = 3;
 
     private static final String ANY = "any";
-    private static final int SHOWN = 20;
     private static final int MOST_WRITES = 300;
     private static final int LONGEST_MILLIS = 1_500;
     private static final int WARM_UP_SECONDS = 30;
@@ -36,19 +34,14 @@ public final class ClusterTrial {
     /** Users are promised five seconds, but all nodes and clients share this machine. */
     private static final long LONGEST_FAILOVER_NANOS = TimeUnit.SECONDS.toNanos(30);
 
-    private final Map<String, String> settings = new HashMap<>();
+    private final Map<String, String> settings;
     private final long seed;
     private final SplittableRandom random;
     private final Map<ClusterFault, Integer> faults = new EnumMap<>(ClusterFault.class);
-    private final List<String> violations = new ArrayList<>();
     private long longestGap;
-    private long longestSilence;
 
     private ClusterTrial(String[] arguments) {
-        for (String argument : arguments) {
-            int equals = argument.indexOf('=');
-            settings.put(argument.substring(0, equals), argument.substring(equals + 1));
-        }
+        this.settings = Trials.settings(arguments);
         this.seed = Long.parseLong(settings.get("seed"));
         this.random = new SplittableRandom(seed);
     }
@@ -88,34 +81,35 @@ public final class ClusterTrial {
                 SteadyLoad load = new SteadyLoad(cluster.http().subList(0, TestCluster.NODES))) {
             cluster.clients(clients);
             clients.start();
+            ClusterJudge judge = new ClusterJudge(clients);
             try {
                 cluster.awaitWrite();
                 if (steady > 0) {
                     clients.slowDown();
                     System.out.printf("%.0f requests a second%n", load.begin(steady, WARM_UP_SECONDS));
                 }
-                spoil(cluster, clients, load, chosen(isolated));
+                spoil(cluster, clients, load, judge, chosen(isolated));
                 if (steady > 0) {
                     System.out.print(load.report());
                     System.out.printf("%.0f requests a second at most%n", load.most(WARM_UP_SECONDS));
                 }
                 load.close();
                 clients.close();
-                if (violations.isEmpty()) {
-                    judge(clients, clients.all());
+                if (judge.isContent()) {
+                    judge.judge(cluster.members(), clients.all());
                     cluster.compare();
                 }
             } catch (AssertionError | IOException e) {
                 System.out.println(cluster.output());
-                report(cluster, clients);
+                report(cluster, judge);
                 throw e;
             }
-            report(cluster, clients);
+            report(cluster, judge);
             if (rules.startsWith("bug") && !cluster.fired(rules)) {
                 throw new AssertionError("the rule has not struck: " + rules);
             }
+            return judge.isContent() ? 0 : CONVICTED;
         }
-        return violations.isEmpty() ? 0 : CONVICTED;
     }
 
     /** The faults that were asked for, but for those that cannot be had. */
@@ -134,12 +128,13 @@ public final class ClusterTrial {
     }
 
     /** Has all of them happen in their order; for some minutes, again and again in any order. */
-    private void spoil(TestCluster cluster, ClusterClients clients, SteadyLoad load, List<ClusterFault> chosen)
+    private void spoil(
+            TestCluster cluster, ClusterClients clients, SteadyLoad load, ClusterJudge judge, List<ClusterFault> chosen)
             throws Exception {
         int minutes = Integer.parseInt(settings.getOrDefault("minutes", "0"));
         long end = System.nanoTime() + TimeUnit.MINUTES.toNanos(minutes);
         List<ClusterFault> left = new ArrayList<>(chosen);
-        for (int i = 0; violations.isEmpty() && clients.complaints().isEmpty(); i++) {
+        for (int i = 0; judge.isContent(); i++) {
             if (left.isEmpty()) {
                 left.addAll(chosen);
             }
@@ -171,7 +166,7 @@ public final class ClusterTrial {
             cluster.awaitMembers();
             cluster.awaitWrite();
             long healed = System.nanoTime();
-            judge(clients, clients.turn());
+            judge.judge(cluster.members(), clients.turn());
             load.heal();
             System.out.printf(
                     "write after %5d ms, healed after %5d ms, judged in %4d ms%n",
@@ -183,33 +178,9 @@ public final class ClusterTrial {
         }
     }
 
-    /** Reads keys at each node, and judges their histories. */
-    private void judge(ClusterClients clients, List<KeyHistory> histories) throws InterruptedException {
-        for (int node = 0; node < TestCluster.NODES; node++) {
-            long start = System.nanoTime();
-            clients.readAll(node, histories);
-            longestSilence = Math.max(longestSilence, System.nanoTime() - start);
-        }
-        for (KeyHistory history : histories) {
-            violations.addAll(history.violations());
-            history.settle();
-        }
-    }
-
-    private void report(TestCluster cluster, ClusterClients clients) {
-        clients.complaints().forEach((what, times) -> violations.add(what + ", " + times + " times"));
-        violations.stream().limit(SHOWN).forEach(System.out::println);
-        System.out.println("Faults: " + faults + "; " + cluster.deeds());
-        System.out.println(clients.writes + " writes acknowledged, " + clients.unanswered
-                + " without an answer, " + clients.reads + " reads; "
-                + count(KeyHistory.LOST) + " lost, " + count(KeyHistory.STALE) + " stale, "
-                + (violations.size() - count(KeyHistory.LOST) - count(KeyHistory.STALE))
-                + " otherwise wrong; at most " + longestGap / 1_000_000
-                + " ms without an acknowledged write after a kill of the leader, and "
-                + longestSilence / 1_000_000 + " ms until a healed node has read all keys. Seed " + seed);
-    }
-
-    private long count(String kind) {
-        return violations.stream().filter(what -> what.startsWith(kind)).count();
+    private void report(TestCluster cluster, ClusterJudge judge) {
+        System.out.println(judge.report());
+        System.out.println("Faults: " + faults + "; " + cluster.deeds() + "; at most " + longestGap / 1_000_000
+                + " ms without an acknowledged write after a kill of the leader. Seed " + seed);
     }
 }

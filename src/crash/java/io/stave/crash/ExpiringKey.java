@@ -1,59 +1,120 @@
 package io.stave.crash;
 
 import io.stave.crash.ServerConnection.Answer;
+import io.stave.crash.ServerConnection.Request;
 import java.io.IOException;
+import java.util.SplittableRandom;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A key that one client has written with an expiry: it has to be there until then, and not after it. Time in which no
- * node leads the key's shard may come on top, and lies between two answers about the key.
+ * A key that one client has written with an expiry: it has to be there until then, not much longer, and never again.
+ * Time in which no node leads the key's shard may come on top, and lies between two answers about the key.
  */
 final class ExpiringKey {
 
-    private static final long TOLERANCE_NANOS = TimeUnit.MILLISECONDS.toNanos(1_000);
+    /** So much later a key may go. */
+    private static final long LATE_NANOS = TimeUnit.MILLISECONDS.toNanos(250);
 
     /** Answers come more often than this while a node leads. */
-    private static final long SILENCE_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
+    private static final long SILENCE_NANOS = TimeUnit.MILLISECONDS.toNanos(300);
+
+    /** So often it is looked for when it has gone. */
+    private static final int LOOKS_AFTER = 5;
 
     private final String key;
     private final long earliest;
     private long latest;
     private long answered;
+    private int gone;
 
-    private ExpiringKey(String key, long start, long end, long life) {
+    /**
+     * Creates it.
+     *
+     * @param end when its write was answered
+     * @param life in nanoseconds
+     */
+    ExpiringKey(String key, long end, long life) {
         this.key = key;
-        this.earliest = start + life - TOLERANCE_NANOS;
-        this.latest = end + life + TOLERANCE_NANOS;
+        this.earliest = end + life - LockHistory.NOTICED_NANOS;
+        this.latest = end + life + LATE_NANOS;
         this.answered = end;
     }
 
-    /** Writes one; null if nobody knows whether it is there. */
-    static @Nullable ExpiringKey write(ServerConnection redis, String key, int millis) throws IOException {
-        long start = System.nanoTime();
-        Answer answer = redis.call("SET " + key + " value PX " + millis);
-        long end = System.nanoTime();
-        return answer.isDone() ? new ExpiringKey(key, start, end, TimeUnit.MILLISECONDS.toNanos(millis)) : null;
-    }
-
-    /** Reads it; returns whether it is still of interest. */
-    boolean look(ServerConnection redis) throws IOException {
-        long start = System.nanoTime();
-        Answer answer = redis.call("GET " + key);
-        long end = System.nanoTime();
-        if (!answer.isDone()) {
-            return true;
-        }
+    /**
+     * Judges an answer about it.
+     *
+     * @return whether it is still of interest
+     */
+    boolean seen(boolean isThere, long start, long end) {
         if (end - answered > SILENCE_NANOS) {
             latest += end - answered;
         }
         answered = end;
-        if (answer.isNothing() && end < earliest) {
+        if (!isThere && end < earliest) {
             throw new AssertionError(key + " has expired " + (earliest - end) / 1_000_000 + " ms too early, or more");
         }
-        if (!answer.isNothing() && start > latest) {
+        if (isThere && gone > 0) {
+            throw new AssertionError(key + " is back after its end");
+        }
+        if (isThere && start > latest) {
             throw new AssertionError(key + " is there " + (start - latest) / 1_000_000 + " ms after its end, or more");
         }
-        return !answer.isNothing();
+        gone += isThere ? 0 : 1;
+        return gone < LOOKS_AFTER;
+    }
+
+    /** Writes such keys, one after the other, and looks at them. */
+    static final class Writer implements Errand {
+
+        /** One call in so many writes a key, and then one in so many reads it. */
+        private static final int WRITTEN = 20;
+
+        private static final int READ = 5;
+
+        private final String prefix;
+        private int count;
+        private @Nullable ExpiringKey key;
+
+        /** Creates it; nobody else uses keys that begin like this. */
+        Writer(String prefix) {
+            this.prefix = prefix;
+        }
+
+        @Override
+        public boolean run(Connections at, SplittableRandom random) throws IOException {
+            ExpiringKey now = key;
+            if (now == null) {
+                return random.nextInt(WRITTEN) > 0 || write(at, random);
+            }
+            if (random.nextInt(READ) > 0) {
+                return true;
+            }
+            key = null; // unless it is still of interest
+            ServerConnection server = random.nextBoolean() ? at.web() : at.redis();
+            long start = System.nanoTime();
+            Answer answer = server.call(server.get(now.key));
+            if (!answer.isDone() || now.seen(!answer.isNothing(), start, System.nanoTime())) {
+                key = now;
+            }
+            return !answer.isRefused();
+        }
+
+        private boolean write(Connections at, SplittableRandom random) throws IOException {
+            String name = prefix + count++;
+            int millis = random.nextInt(1_200, 4_000);
+            int seconds = random.nextInt(1, 4);
+            Answer answer;
+            if (random.nextBoolean()) {
+                answer = at.redis().call("SET " + name + " value PX " + millis);
+            } else {
+                answer = at.web().call(Request.http("PUT", name + "?ttl=" + seconds, "value"));
+                millis = seconds * 1_000;
+            }
+            if (answer.isDone()) {
+                key = new ExpiringKey(name, System.nanoTime(), TimeUnit.MILLISECONDS.toNanos(millis));
+            }
+            return !answer.isRefused();
+        }
     }
 }

@@ -1,35 +1,44 @@
 package io.stave.crash;
 
-import java.util.ArrayDeque;
 import java.util.ArrayList;
-import java.util.BitSet;
 import java.util.Comparator;
-import java.util.Deque;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
-import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
  * What clients did with one key of a cluster, and whether one order explains all answers: each operation takes effect
  * once, between its start and its end. One without an answer does so at any time after its start, or never.
  *
- * <p>Answers over the Redis protocol tell no versions, so the order has to be searched for. That is quick because every
- * value is written once: reads come as soon as their value is there, a value that somebody will still see cannot be
- * overwritten yet, and a write without an answer matters only if somebody saw its value.
+ * <p>{@link KeyOrder} searches for that order. A write without an answer matters only if somebody saw its value, for
+ * every value is written once.
  */
 final class KeyHistory {
 
     enum Kind {
         READ,
+        /** Reads what one node has, which may be old: the start is as early as the node says that it may be. */
+        OLD_READ,
         WRITE,
         /** Writes if the key has the expected value. */
         REPLACE,
+        /** Writes if the key is there. */
+        CHANGE,
+        /** Finds that the key does not have the expected value. */
+        MISMATCH,
         /** Adds 1; the answer is the sum. Keys with such operations have no writes. */
-        ADD
+        ADD;
+
+        boolean reads() {
+            return this == READ || this == OLD_READ;
+        }
+
+        boolean writes() {
+            return this == WRITE || this == REPLACE || this == CHANGE || this == ADD;
+        }
     }
 
     /** The value of a key that is not there, and the sum before the first addition. */
@@ -43,18 +52,23 @@ final class KeyHistory {
 
     static final String STALE = "STALE: ";
 
-    private static final long PATIENCE_SECONDS = 20;
-    private static final int SHOWN = 16;
-
     /**
      * An operation.
      *
-     * @param expected for {@link Kind#REPLACE}
+     * @param expected for {@link Kind#REPLACE} and {@link Kind#MISMATCH}
      * @param value what was written, read or counted
      * @param by who did it, for the reader
      * @param last whether this is one of the reads after everything else
+     * @param doubted when the answer came that it may have taken effect or not; {@link #NEVER} if none such came. What
+     *     the next read shows then stays
      */
-    record Operation(Kind kind, long expected, long value, long start, long end, String by, boolean last) {
+    record Operation(
+            Kind kind, long expected, long value, long start, long end, String by, boolean last, long doubted) {
+
+        Operation(Kind kind, long expected, long value, long start, long end, String by, boolean last) {
+            this(kind, expected, value, start, end, by, last, NEVER);
+        }
+
         boolean answered() {
             return end != NEVER;
         }
@@ -62,35 +76,44 @@ final class KeyHistory {
         /** Whether it only takes effect while the key has a value. */
         boolean needs(long state) {
             return switch (kind) {
-                case READ -> value == state;
-                case REPLACE -> expected == state;
+                case READ, OLD_READ -> value == state;
+                case REPLACE -> answered() && expected == state;
                 case ADD -> answered() && value == state + 1;
-                case WRITE -> false;
+                case WRITE, CHANGE, MISMATCH -> false;
             };
         }
 
+        /** Whether it is an answer that a key with this value gives, and changes nothing. */
+        boolean finds(long state) {
+            return kind.reads() ? value == state : kind == Kind.MISMATCH && expected != state;
+        }
+
         long after(long state) {
-            return kind == Kind.READ ? state : kind == Kind.ADD ? state + 1 : value;
+            return kind == Kind.ADD ? state + 1 : value;
         }
 
         /** The same, whatever the key had before. */
         Operation unconditional() {
-            return kind == Kind.REPLACE ? new Operation(Kind.WRITE, 0, value, start, end, by, last) : this;
+            boolean depends = kind == Kind.REPLACE || kind == Kind.CHANGE;
+            return depends ? new Operation(Kind.WRITE, 0, value, start, end, by, last, doubted) : this;
         }
 
         /** The same, known to have taken effect by then. */
         Operation by(long time) {
-            return new Operation(kind, expected, value, start, Math.max(start, time), by, last);
+            return new Operation(kind, expected, value, start, Math.max(start, time), by, last, doubted);
+        }
+
+        /** The same, of which nobody can say since some time whether it has taken effect. */
+        Operation doubted(long since) {
+            return new Operation(kind, expected, value, start, NEVER, by, last, since);
         }
 
         String text(long origin) {
-            return by + " " + kind + (kind == Kind.REPLACE ? " " + expected + " by" : "") + " " + value + ", "
+            boolean expects = kind == Kind.REPLACE || kind == Kind.MISMATCH;
+            return by + " " + kind + (expects ? " " + expected + " by" : "") + " " + value + ", "
                     + (start - origin) / 1_000 + " to " + (answered() ? (end - origin) / 1_000 + " us" : "?");
         }
     }
-
-    /** Which operations have taken effect, and what the key has then. */
-    private record Position(BitSet done, long state) {}
 
     private final String key;
     private final List<Operation> operations = new ArrayList<>();
@@ -153,9 +176,10 @@ final class KeyHistory {
     private static @Nullable Operation since(Operation read, Operation operation) {
         boolean isOver =
                 switch (operation.kind) {
-                    case READ -> operation.start < read.end;
+                    case READ, OLD_READ -> operation.start < read.end;
+                    case MISMATCH -> true;
                     case ADD -> operation.answered() && operation.value <= read.value;
-                    case WRITE, REPLACE ->
+                    case WRITE, REPLACE, CHANGE ->
                         operation.answered()
                                 ? operation.end < read.start || operation.value == read.value
                                 : operation.value != ABSENT && operation.value == read.value;
@@ -168,10 +192,13 @@ final class KeyHistory {
         List<Operation> seen = seen();
         seen.sort(Comparator.comparingLong(Operation::start));
         List<String> stale = stale(seen);
-        return stale.isEmpty() ? search(seen) : stale;
+        return stale.isEmpty() ? new KeyOrder(key, seen).violations() : stale;
     }
 
-    /** Leaves out writes whose value nobody was told of. */
+    /**
+     * Leaves out writes without an answer whose value nobody was told of. They may have met the conditions of others,
+     * which say nothing then.
+     */
     private List<Operation> seen() {
         Map<Long, Long> times = new HashMap<>();
         List<Operation> chosen = new ArrayList<>();
@@ -180,7 +207,7 @@ final class KeyHistory {
             // Deletes and additions without an answer cannot be told from each other by what they leave.
             boolean unique = operation.kind != Kind.ADD && operation.value != ABSENT;
             (operation.answered() || !unique ? chosen : open).add(operation);
-            if (operation.answered() && operation.kind == Kind.READ) {
+            if (operation.answered() && operation.kind.reads()) {
                 times.merge(operation.value, operation.end, Math::min);
             } else if (operation.answered() && operation.kind == Kind.REPLACE) {
                 times.merge(operation.expected, operation.end, Math::min);
@@ -192,7 +219,7 @@ final class KeyHistory {
                 Long time = times.get(operation.value);
                 if (time != null) {
                     open.remove(operation);
-                    chosen.add(operation.by(time));
+                    chosen.add(operation.by(Math.min(time, settled(operation, operations))));
                     if (operation.kind == Kind.REPLACE) {
                         times.merge(operation.expected, time, Math::min);
                     }
@@ -200,30 +227,42 @@ final class KeyHistory {
                 }
             }
         }
+        long first = open.stream().mapToLong(Operation::start).min().orElse(NEVER);
+        chosen.removeIf(operation -> operation.kind == Kind.MISMATCH && operation.end > first);
+        chosen.replaceAll(operation ->
+                operation.kind == Kind.CHANGE && operation.end > first ? operation.unconditional() : operation);
         return chosen;
+    }
+
+    /** By when a write that was doubted has taken effect, if it ever does: a read has shown by then what stays. */
+    static long settled(Operation write, List<Operation> operations) {
+        return operations.stream()
+                .filter(other -> other.kind == Kind.READ && other.start > write.doubted)
+                .mapToLong(Operation::end)
+                .min()
+                .orElse(NEVER);
     }
 
     /** Reads that were shown what an acknowledged write had replaced before they began. */
     private List<String> stale(List<Operation> sorted) {
         Map<Long, Operation> writers = new HashMap<>();
         for (Operation operation : sorted) {
-            if (operation.kind != Kind.READ && operation.answered()) {
+            if (operation.kind.writes() && operation.answered()) {
                 writers.put(operation.value, operation);
             }
         }
-        boolean deletes =
-                sorted.stream().anyMatch(operation -> operation.kind == Kind.WRITE && operation.value == ABSENT);
+        boolean deletes = sorted.stream().anyMatch(operation -> operation.kind.writes() && operation.value == ABSENT);
         List<String> found = new ArrayList<>();
         for (Operation read : sorted) {
             Operation writer = read.value == ABSENT ? null : writers.get(read.value);
-            if (read.kind != Kind.READ || writer == null && (read.value != ABSENT || deletes)) {
+            if (!read.kind.reads() || writer == null && (read.value != ABSENT || deletes)) {
                 continue;
             }
             for (Operation next : sorted) {
                 if (next.start > read.start) {
                     break;
                 }
-                boolean follows = next.kind != Kind.READ
+                boolean follows = next.kind.writes()
                         && next.end < read.start
                         && (next.kind == Kind.ADD
                                 ? next.value > read.value
@@ -236,126 +275,5 @@ final class KeyHistory {
             }
         }
         return found;
-    }
-
-    private List<String> search(List<Operation> sorted) {
-        long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(PATIENCE_SECONDS);
-        Deque<Position> open = new ArrayDeque<>();
-        Set<Position> tried = new HashSet<>();
-        Position furthest = new Position(new BitSet(), ABSENT);
-        open.push(new Position(new BitSet(), ABSENT));
-        while (!open.isEmpty()) {
-            if (System.nanoTime() > deadline) {
-                return List.of(
-                        key + ": " + sorted.size() + " operations cannot be judged in " + PATIENCE_SECONDS + " s");
-            }
-            Position position = follow(open.pop(), sorted);
-            if (position == null) {
-                return List.of();
-            }
-            if (!tried.add(position)) {
-                continue;
-            }
-            if (position.done.cardinality() > furthest.done.cardinality()) {
-                furthest = position;
-            }
-            next(position, sorted).forEach(open::push);
-        }
-        return List.of(explain(furthest, sorted));
-    }
-
-    /** Operations that can come next, in the order of their start. */
-    private static List<Integer> possible(BitSet done, List<Operation> sorted) {
-        List<Integer> possible = new ArrayList<>();
-        long end = NEVER;
-        for (int i = done.nextClearBit(0); i < sorted.size(); i = done.nextClearBit(i + 1)) {
-            if (sorted.get(i).start > end) {
-                break;
-            }
-            end = Math.min(end, sorted.get(i).end);
-            possible.add(i);
-        }
-        long earliest = end;
-        possible.removeIf(i -> sorted.get(i).start > earliest);
-        return possible;
-    }
-
-    /** Does all that has no alternative; null if everything with an answer is done. */
-    private static @Nullable Position follow(Position from, List<Operation> sorted) {
-        BitSet done = from.done;
-        long state = from.state;
-        while (true) {
-            boolean open = false;
-            boolean more = false;
-            int sum = -1;
-            for (int i : possible(done, sorted)) {
-                Operation operation = sorted.get(i);
-                open |= operation.answered();
-                if (operation.kind == Kind.READ && operation.value == state) {
-                    done.set(i);
-                    more = true;
-                } else if (operation.kind == Kind.ADD && operation.needs(state)) {
-                    sum = i;
-                }
-            }
-            if (!more && sum >= 0) { // not before all have seen the sum that it changes
-                done.set(sum);
-                state++;
-                more = true;
-            }
-            if (!open) {
-                return null;
-            }
-            if (!more) {
-                return new Position(done, state);
-            }
-        }
-    }
-
-    /** The positions behind each write that can come next; the most promising last. */
-    private static List<Position> next(Position position, List<Operation> sorted) {
-        long state = position.state;
-        int needed = 0;
-        for (int i = position.done.nextClearBit(0); i < sorted.size(); i = position.done.nextClearBit(i + 1)) {
-            needed += state != ABSENT && sorted.get(i).needs(state) ? 1 : 0;
-        }
-        List<Position> next = new ArrayList<>();
-        boolean added = false;
-        for (int i : possible(position.done, sorted)) {
-            Operation operation = sorted.get(i);
-            boolean writes =
-                    switch (operation.kind) {
-                        case WRITE -> needed == 0;
-                        case REPLACE -> operation.expected == state && needed <= 1;
-                        case ADD -> !operation.answered() && !added && needed == 0;
-                        case READ -> false;
-                    };
-            if (writes) {
-                added |= operation.kind == Kind.ADD;
-                BitSet done = (BitSet) position.done.clone();
-                done.set(i);
-                next.add(0, new Position(done, operation.after(state)));
-            }
-        }
-        return next;
-    }
-
-    private String explain(Position furthest, List<Operation> sorted) {
-        int first = furthest.done.nextClearBit(0);
-        long origin = sorted.get(first).start;
-        List<Integer> left = possible(furthest.done, sorted);
-        boolean lost = left.stream().anyMatch(i -> sorted.get(i).last);
-        StringBuilder text = new StringBuilder((lost ? LOST : "") + key
-                + ": no order explains these answers. At last it had " + furthest.state + " while there were left:");
-        left.forEach(i -> text.append("\n    ").append(sorted.get(i).text(origin)));
-        text.append("\n  and around them:");
-        for (int i = Math.max(0, first - SHOWN); i < Math.min(sorted.size(), first + SHOWN); i++) {
-            if (!left.contains(i)) {
-                text.append("\n    ")
-                        .append(furthest.done.get(i) ? "done: " : "later: ")
-                        .append(sorted.get(i).text(origin));
-            }
-        }
-        return text.toString();
     }
 }

@@ -25,24 +25,40 @@ class KeyHistoryTest {
         READS_WHAT_WAS_OVERWRITTEN,
         FORGETS_AN_ANSWERED_WRITE,
         REPLACES_THOUGH_THE_VALUE_HAS_CHANGED,
+        CHANGES_WHAT_IS_NOT_THERE,
+        REFUSES_THOUGH_THE_VALUE_IS_AS_EXPECTED,
+        CARRIES_OUT_LATER_WHAT_IT_DOUBTED,
         ADDS_TWICE,
         COUNTS_BACKWARDS,
-        CARRIES_OUT_WHAT_IT_REFUSED
+        CARRIES_OUT_WHAT_IT_REFUSED;
+
+        /** A write without an answer may explain what a condition has found. */
+        boolean isAboutConditions() {
+            return this == CHANGES_WHAT_IS_NOT_THERE || this == REFUSES_THOUGH_THE_VALUE_IS_AS_EXPECTED;
+        }
     }
 
-    private record Planned(Kind kind, long start, long effect, long end) {}
+    private static final List<Kind> WRITES = List.of(Kind.REPLACE, Kind.CHANGE, Kind.MISMATCH, Kind.WRITE, Kind.WRITE);
 
-    /** Operations take effect at a time of their own between start and end; one in ten has no answer. */
+    private record Planned(Kind kind, long start, long effect, long end, boolean doubted) {}
+
+    /**
+     * Operations take effect at a time of their own between start and end; one in ten has no answer, or that nobody
+     * knows.
+     */
     private static KeyHistory run(long seed, boolean counts, @Nullable Bug bug) {
         SplittableRandom random = new SplittableRandom(seed);
         List<Planned> plan = new ArrayList<>();
         for (int i = 0; i < OPERATIONS; i++) {
             long start = random.nextInt(1, 10 * OPERATIONS);
             long end = start + random.nextInt(2, 80);
-            boolean answered = random.nextInt(10) > 0;
-            long effect = random.nextLong(start, answered ? end : end + 1_000);
-            Kind other = counts ? Kind.ADD : random.nextInt(3) == 0 ? Kind.REPLACE : Kind.WRITE;
-            plan.add(new Planned(random.nextBoolean() ? Kind.READ : other, start, effect, answered ? end : -1));
+            boolean answered = random.nextInt(10) > 0 || bug != null && bug.isAboutConditions();
+            boolean doubted = !answered && random.nextBoolean();
+            boolean late = !answered && (!doubted || bug == Bug.CARRIES_OUT_LATER_WHAT_IT_DOUBTED);
+            long effect = random.nextLong(start, late ? end + 1_000 : end);
+            Kind other = counts ? Kind.ADD : WRITES.get(random.nextInt(WRITES.size()));
+            Kind kind = random.nextBoolean() ? Kind.READ : other;
+            plan.add(new Planned(kind, start, effect, answered || doubted ? end : -1, doubted));
         }
         plan.sort(Comparator.comparingLong(Planned::effect));
         KeyHistory history = new KeyHistory("key");
@@ -51,27 +67,42 @@ class KeyHistoryTest {
         long ids = 0;
         for (Planned planned : plan) {
             boolean strikes = bug != null && random.nextInt(20) == 0;
-            long expected = state;
-            long value = planned.kind == Kind.READ ? state : ++ids;
-            if (planned.kind == Kind.ADD) {
+            Kind kind = planned.kind;
+            if (kind == Kind.CHANGE && state == KeyHistory.ABSENT && bug != Bug.CHANGES_WHAT_IS_NOT_THERE
+                    || kind == Kind.MISMATCH && state == before) {
+                kind = Kind.READ; // which finds that there is nothing, or is no answer to a write
+            }
+            long expected = kind == Kind.MISMATCH ? before : state;
+            long value = kind.writes() ? ++ids : state;
+            if (kind == Kind.ADD) {
                 value = state + (strikes && bug == Bug.ADDS_TWICE ? 2 : strikes && bug == Bug.COUNTS_BACKWARDS ? 0 : 1);
-            } else if (planned.kind == Kind.WRITE && random.nextInt(8) == 0) {
+            } else if (kind.writes() && kind != Kind.REPLACE && random.nextInt(8) == 0) {
                 value = KeyHistory.ABSENT;
             }
-            if (planned.kind == Kind.READ && strikes && bug == Bug.READS_WHAT_WAS_OVERWRITTEN) {
+            if (kind == Kind.READ && strikes && bug == Bug.READS_WHAT_WAS_OVERWRITTEN) {
                 value = before;
-            } else if (planned.kind == Kind.REPLACE && strikes && bug == Bug.REPLACES_THOUGH_THE_VALUE_HAS_CHANGED) {
+            } else if (kind == Kind.REPLACE && strikes && bug == Bug.REPLACES_THOUGH_THE_VALUE_HAS_CHANGED) {
                 expected = before;
+            } else if (kind == Kind.MISMATCH && bug == Bug.REFUSES_THOUGH_THE_VALUE_IS_AS_EXPECTED) {
+                expected = state;
             }
             boolean forgotten = strikes && bug == Bug.FORGETS_AN_ANSWERED_WRITE;
-            if (planned.kind != Kind.READ && !forgotten) {
+            if (kind.writes() && !forgotten) {
                 before = state;
                 state = value;
             }
             boolean refused = strikes && bug == Bug.CARRIES_OUT_WHAT_IT_REFUSED;
-            if (!refused && (planned.end >= 0 || planned.kind != Kind.READ)) {
-                long end = planned.end < 0 ? KeyHistory.NEVER : planned.end;
-                history.add(new Operation(planned.kind, expected, value, planned.start, end, "client", false));
+            boolean isKnown = planned.end >= 0 && !planned.doubted;
+            if (!refused && (isKnown || kind.writes())) {
+                Operation done = new Operation(
+                        kind,
+                        expected,
+                        value,
+                        planned.start,
+                        isKnown ? planned.end : KeyHistory.NEVER,
+                        "client",
+                        false);
+                history.add(planned.doubted ? done.doubted(planned.end) : done);
             }
         }
         long end = 100L * OPERATIONS;
@@ -129,5 +160,74 @@ class KeyHistoryTest {
         history.add(new Operation(Kind.READ, 0, 1, 20, 80, "e", false));
         history.add(new Operation(Kind.READ, 0, 2, 90, 95, "d", true));
         assertEquals(List.of(), history.violations());
+    }
+
+    private static KeyHistory of(Operation... operations) {
+        KeyHistory history = new KeyHistory("key");
+        List.of(operations).forEach(history::add);
+        return history;
+    }
+
+    private static Operation operation(Kind kind, long value, long start, long end) {
+        return new Operation(kind, 0, value, start, end, "client", false);
+    }
+
+    @Test
+    void readsOfOneNodeAreAsOldAsItSays() {
+        Operation first = operation(Kind.WRITE, 1, 0, 10);
+        Operation second = operation(Kind.WRITE, 2, 20, 30);
+        assertEquals(
+                List.of(),
+                of(first, second, operation(Kind.OLD_READ, 1, 25, 60)).violations());
+        assertEquals(
+                1,
+                of(first, second, operation(Kind.OLD_READ, 1, 35, 60))
+                        .violations()
+                        .size());
+        assertEquals(
+                1,
+                of(first, second, operation(Kind.OLD_READ, 3, 5, 60))
+                        .violations()
+                        .size());
+    }
+
+    @Test
+    void whatAReadHasShownAfterADoubtStays() {
+        Operation write = operation(Kind.WRITE, 2, 20, KeyHistory.NEVER);
+        Operation add = operation(Kind.ADD, 0, 20, KeyHistory.NEVER);
+        for (long value : new long[] {1, 0}) {
+            Operation first = operation(value == 1 ? Kind.WRITE : Kind.READ, value, 0, 10);
+            Operation doubtful = value == 1 ? write : add;
+            Operation next = operation(Kind.READ, value, 40, 50);
+            Operation before = operation(Kind.READ, value, 52, 55);
+            Operation after = operation(Kind.READ, value + 1, 60, 70);
+            assertEquals(List.of(), of(first, doubtful, next, before, after).violations());
+            assertEquals(
+                    List.of(),
+                    of(first, doubtful.doubted(53), next, before, after).violations());
+            assertEquals(
+                    1,
+                    of(first, doubtful.doubted(30), next, before, after)
+                            .violations()
+                            .size());
+        }
+    }
+
+    @Test
+    void conditionsSayNothingWhereAWriteWithoutAnAnswerMayHaveMetThem() {
+        Operation change = operation(Kind.CHANGE, 2, 20, 30);
+        Operation mismatch = operation(Kind.MISMATCH, 0, 20, 30);
+        for (Operation conditional : List.of(change, mismatch)) {
+            assertEquals(1, of(conditional).violations().size());
+            assertEquals(
+                    List.of(),
+                    of(operation(Kind.WRITE, 1, 0, KeyHistory.NEVER), conditional)
+                            .violations());
+            assertEquals(
+                    1,
+                    of(operation(Kind.WRITE, 1, 40, KeyHistory.NEVER), conditional)
+                            .violations()
+                            .size());
+        }
     }
 }

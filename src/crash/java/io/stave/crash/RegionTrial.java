@@ -81,9 +81,14 @@ public final class RegionTrial {
     }
 
     private static void until(String what, Callable<Boolean> condition) throws Exception {
+        until(PATIENCE, what, condition);
+    }
+
+    /** Waits for something, and says how long that took. */
+    static void until(Duration patience, String what, Callable<Boolean> condition) throws Exception {
         long start = System.nanoTime();
         while (!condition.call()) {
-            if (System.nanoTime() - start > PATIENCE.toNanos()) {
+            if (System.nanoTime() - start > patience.toNanos()) {
                 throw new AssertionError("it never came about: " + what);
             }
             TimeUnit.MILLISECONDS.sleep(50);

@@ -25,6 +25,9 @@ final class Rules {
     /** Seeds bugs into a cluster, and spoils its clocks and disks. */
     static final String CLUSTER = "cluster.btm";
 
+    /** Tells what the nodes of a cluster do next. */
+    static final String STEPS = "steps.btm";
+
     /** The word that every rule says before it strikes, followed by its name. */
     static final String FIRED = "FIRED ";
 

@@ -19,7 +19,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 class RulesCrashIT {
 
     @ParameterizedTest
-    @ValueSource(strings = {Rules.KILL, Rules.FAIL, Rules.DELAY, Rules.CLUSTER})
+    @ValueSource(strings = {Rules.KILL, Rules.FAIL, Rules.DELAY, Rules.CLUSTER, Rules.STEPS})
     void everyRuleFindsItsPlace(String script) throws Exception {
         List<String> rules = Rules.names(script);
         assertEquals(rules.size(), new HashSet<>(rules).size(), "two rules of one name");

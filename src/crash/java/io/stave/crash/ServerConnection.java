@@ -10,10 +10,15 @@ import java.io.InputStream;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.Socket;
+import java.net.SocketTimeoutException;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
-import java.util.Set;
+import java.util.Locale;
+import java.util.Map;
 import java.util.SplittableRandom;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /** A connection to a server over HTTP or the Redis protocol, which can be cut at any byte. */
@@ -23,6 +28,29 @@ final class ServerConnection implements AutoCloseable {
     record Request(String before, byte[] value, String after) {
         Request(String text) {
             this(text, new byte[0], "");
+        }
+
+        /** A request over HTTP about a key, which may have parameters behind it. */
+        static Request http(String verb, String key, byte[] value, String... headers) {
+            StringBuilder head = new StringBuilder(verb + " /kv/" + escape(key) + " HTTP/1.1\r\nHost: localhost\r\n");
+            for (String header : headers) {
+                head.append(header).append("\r\n");
+            }
+            return new Request(head + "Content-Length: " + value.length + "\r\n\r\n", value, "");
+        }
+
+        static Request http(String verb, String key, String value, String... headers) {
+            return http(verb, key, value.getBytes(ISO_8859_1), headers);
+        }
+
+        /** A batch over HTTP, of operations as JSON has them. */
+        static Request batch(String operations, String... headers) {
+            Request request = http("POST", "", "[" + operations + "]", headers);
+            return new Request(request.before.replace("/kv/", "/api/v1/batch"), request.value, "");
+        }
+
+        private static String escape(String key) {
+            return key.replace("{", "%7B").replace("}", "%7D");
         }
 
         long length() {
@@ -36,10 +64,16 @@ final class ServerConnection implements AutoCloseable {
      * @param status of HTTP, for the Redis protocol too
      * @param value null if there is none; of an array, that of the first element
      * @param elements of an array
+     * @param error the code of an error as HTTP has it, for the Redis protocol too; empty if it is none, or has none
+     * @param headers of HTTP, with names in lower case
      */
-    record Answer(int status, byte @Nullable [] value, List<Answer> elements) {
+    record Answer(
+            int status, byte @Nullable [] value, List<Answer> elements, String error, Map<String, String> headers) {
+
+        private static final Pattern VERSION = Pattern.compile("version\":(\\d+)");
+
         Answer(int status, byte @Nullable [] value) {
-            this(status, value, List.of());
+            this(status, value, List.of(), "", Map.of());
         }
 
         boolean isDone() {
@@ -50,8 +84,23 @@ final class ServerConnection implements AutoCloseable {
             return status == 404;
         }
 
+        /** Whether a node has taken the write by itself. */
+        boolean isHandedOff() {
+            return status == 202;
+        }
+
         boolean isUnknown() {
-            return status == 409;
+            return error.equals(KnownErrors.UNKNOWN);
+        }
+
+        /** Whether the condition of a write did not hold. */
+        boolean isUnmet() {
+            return status == 412;
+        }
+
+        /** Whether keys that are not stored together were to be used together. */
+        boolean isCrossSlot() {
+            return error.equals(KnownErrors.CROSS_SLOT);
         }
 
         boolean isRefused() {
@@ -59,7 +108,22 @@ final class ServerConnection implements AutoCloseable {
         }
 
         long number() {
-            return value == null ? 0 : Long.parseLong(new String(value, ISO_8859_1));
+            return value == null ? 0 : Long.parseLong(text());
+        }
+
+        String text() {
+            return value == null ? "" : new String(value, ISO_8859_1);
+        }
+
+        /** The version that a value has, or that a write was given; 0 if the answer does not tell it. */
+        long version() {
+            String tag = headers.get("etag");
+            if (tag != null) {
+                return Long.parseLong(tag.replace("\"", ""));
+            }
+            boolean isJson = headers.getOrDefault("content-type", "").startsWith("application/json");
+            Matcher version = VERSION.matcher(isJson ? text() : "");
+            return version.find() ? Long.parseLong(version.group(1)) : 0;
         }
 
         @Override
@@ -70,11 +134,17 @@ final class ServerConnection implements AutoCloseable {
 
     private static final int CONNECT_MILLIS = 1_000;
 
-    /** Others are a mistake of the server's, or of the test's. */
-    private static final Set<Integer> KNOWN = Set.of(200, 202, 401, 404, 409, 503, 507);
+    /** Hears how long each answer took. */
+    interface Listener {
+        /**
+         * Judges an answer.
+         *
+         * @param answer null if none came in time
+         */
+        void answered(Request request, @Nullable Answer answer, long start, long end);
+    }
 
-    /** How errors begin after which nothing was done. A node that joins a cluster does not know the tokens yet. */
-    private static final List<String> REFUSALS = List.of("-TRYAGAIN", "-LOADING", "-EXECABORT", "-MISCONF", "-NOAUTH");
+    private Listener listener = (request, answer, start, end) -> {};
 
     /** What the server said last when it refused something. */
     private String refusal = "";
@@ -104,6 +174,10 @@ final class ServerConnection implements AutoCloseable {
         }
     }
 
+    void listener(Listener next) {
+        listener = next;
+    }
+
     String refusal() {
         return refusal;
     }
@@ -113,11 +187,11 @@ final class ServerConnection implements AutoCloseable {
     }
 
     Request get(String key) {
-        return http ? new Request("GET /kv/" + key + " HTTP/1.1\r\nHost: localhost\r\n\r\n") : words("GET " + key);
+        return http ? Request.http("GET", key, "") : words("GET " + key);
     }
 
     Request delete(String key) {
-        return http ? new Request("DELETE /kv/" + key + " HTTP/1.1\r\nHost: localhost\r\n\r\n") : words("DEL " + key);
+        return http ? Request.http("DELETE", key, "") : words("DEL " + key);
     }
 
     Request put(String key, byte[] value, long expiry, boolean chunked) {
@@ -147,8 +221,33 @@ final class ServerConnection implements AutoCloseable {
     }
 
     Answer call(Request request) throws IOException {
-        send(request, request.length());
-        return read();
+        long start = System.nanoTime();
+        Answer answer;
+        try {
+            send(request, request.length());
+            answer = read();
+        } catch (SocketTimeoutException e) {
+            listener.answered(request, null, start, System.nanoTime());
+            throw e;
+        }
+        listener.answered(request, answer, start, System.nanoTime());
+        return answer;
+    }
+
+    /** Carries out commands together over the Redis protocol; the answer is that of {@code EXEC}. */
+    Answer transaction(Request... commands) throws IOException {
+        Answer begun = call("MULTI");
+        if (!begun.isDone()) {
+            return begun;
+        }
+        for (Request command : commands) {
+            Answer queued = call(command);
+            if (!queued.isDone()) {
+                Answer unused = call("DISCARD");
+                return queued;
+            }
+        }
+        return call("EXEC");
     }
 
     /** Reads the next answer. */
@@ -199,18 +298,19 @@ final class ServerConnection implements AutoCloseable {
 
     private Answer readHttp() throws IOException {
         int status = Integer.parseInt(line().split(" ")[1]);
-        int length = 0;
+        Map<String, String> headers = new HashMap<>();
         for (String header = line(); !header.isEmpty(); header = line()) {
-            if (header.toLowerCase(java.util.Locale.ROOT).startsWith("content-length:")) {
-                length = Integer.parseInt(header.substring(15).strip());
-            }
+            int colon = header.indexOf(':');
+            headers.put(
+                    header.substring(0, colon).toLowerCase(Locale.ROOT),
+                    header.substring(colon + 1).strip());
         }
-        byte[] body = bytes(length);
-        if (!KNOWN.contains(status)) {
-            throw new AssertionError(status + " " + new String(body, ISO_8859_1));
+        byte[] body = bytes(Integer.parseInt(headers.getOrDefault("content-length", "0")));
+        if (status < 300) {
+            return new Answer(status, body, List.of(), "", headers);
         }
-        refusal = status >= 400 ? status + " " + new String(body, ISO_8859_1) : refusal;
-        return new Answer(status, status < 300 ? body : null);
+        refusal = status + " " + new String(body, ISO_8859_1);
+        return new Answer(status, null, List.of(), KnownErrors.ofHttp(status, refusal), headers);
     }
 
     private Answer readRedis() throws IOException {
@@ -229,7 +329,7 @@ final class ServerConnection implements AutoCloseable {
             for (int left = Integer.parseInt(line.substring(1)); left > 0; left--) {
                 elements.add(readRedis());
             }
-            return new Answer(200, elements.isEmpty() ? null : elements.get(0).value, elements);
+            return new Answer(200, elements.isEmpty() ? null : elements.get(0).value, elements, "", Map.of());
         }
         if (type == ':') {
             return new Answer(200, line.substring(1).getBytes(ISO_8859_1));
@@ -238,13 +338,8 @@ final class ServerConnection implements AutoCloseable {
             return new Answer(200, null);
         }
         refusal = line;
-        if (line.contains("may have taken effect")) {
-            return new Answer(409, null);
-        }
-        if (REFUSALS.stream().anyMatch(line::startsWith)) {
-            return new Answer(503, null);
-        }
-        throw new AssertionError(line);
+        String error = KnownErrors.ofRedis(line);
+        return new Answer(KnownErrors.status(error), null, List.of(), error, Map.of());
     }
 
     @Override

@@ -16,9 +16,11 @@ import java.util.ArrayList;
 import java.util.EnumMap;
 import java.util.List;
 import java.util.Map;
+import java.util.SortedSet;
 import java.util.SplittableRandom;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentSkipListSet;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
 import java.util.regex.Matcher;
@@ -42,9 +44,7 @@ final class TestCluster implements AutoCloseable {
     /** With those that only run while a fault wants them to. */
     static final int MOST_NODES = 5;
 
-    private static final int NOBODY = -1;
-
-    private static final int MOST_SHARDS = 4;
+    static final int NOBODY = -1;
 
     private static final int HTTP = 7379;
     private static final int REDIS = 6379;
@@ -55,6 +55,9 @@ final class TestCluster implements AutoCloseable {
     private static final Pattern LEADS = Pattern.compile("\"cluster\":\\[\\{[^}]*\"leads\":true");
 
     private static final long VOLUME_BYTES = 1L << 30;
+
+    /** By then all nodes have heard of each other how far they are. */
+    private static final int WRITES_AFTER_COPY = 500;
 
     /** What was done to nodes, for the report. */
     enum Deed {
@@ -75,41 +78,19 @@ final class TestCluster implements AutoCloseable {
         UPGRADE
     }
 
-    private static final class Node {
-        private final Path directory;
-        private final @Nullable Volume volume;
-        private @Nullable Jvm process;
-        private boolean paused;
-        private String classPath;
-
-        Node(Path directory, @Nullable Volume volume, String classPath) {
-            this.directory = directory;
-            this.volume = volume;
-            this.classPath = classPath;
-        }
-
-        Path data() {
-            return (volume == null ? directory : volume.path()).resolve("data");
-        }
-
-        Path filler() {
-            return (volume == null ? directory : volume.path()).resolve("filler");
-        }
-
-        boolean runs() {
-            return process != null && process.isAlive() && !paused;
-        }
-    }
-
     private final TestNetwork network;
     private final List<String> options;
-    private final List<Node> nodes = new ArrayList<>();
+    private final List<TestNode> nodes = new ArrayList<>();
     private @Nullable ClusterClients clients;
 
-    /** So many are to run. */
-    private int size = NODES;
+    /** Those that are to run. */
+    private final SortedSet<Integer> members = new ConcurrentSkipListSet<>(List.of(0, 1, 2));
 
-    private boolean isDivided;
+    /** The one that has lost something, or {@link #NOBODY}. */
+    private int spoilt = NOBODY;
+
+    final StepWatch steps = new StepWatch(nodes);
+    final ClusterOperator operator = new ClusterOperator(this);
     private final Map<Deed, Integer> deeds = new EnumMap<>(Deed.class);
 
     /**
@@ -127,7 +108,7 @@ final class TestCluster implements AutoCloseable {
             Path directory = Files.createDirectories(scratch.resolve("node" + i));
             Files.createDirectory(directory.resolve("switches"));
             Volume volume = isolated ? Volume.formatUnsafe("ext4", directory, VOLUME_BYTES) : null;
-            nodes.add(new Node(directory, volume, release));
+            nodes.add(new TestNode(directory, volume, release));
         }
         Path first = Files.createDirectories(nodes.get(0).data());
         String unused = Founding.found(first, name(0));
@@ -140,14 +121,19 @@ final class TestCluster implements AutoCloseable {
     /** Waits until all nodes are members, and say that they may be asked. */
     void awaitMembers() throws InterruptedException {
         long deadline = System.nanoTime() + PATIENCE.toNanos();
-        for (int node = 0; node < size; node++) {
-            while (ask(node, "/readyz").isEmpty()) {
+        for (int node : members) {
+            while (!isReady(node)) {
                 if (System.nanoTime() > deadline) {
                     throw new AssertionError("node " + node + " does not get ready\n" + output());
                 }
                 TimeUnit.MILLISECONDS.sleep(50);
             }
         }
+    }
+
+    /** Whether a node is a member, and may be asked. */
+    boolean isReady(int node) {
+        return !ask(node, "/readyz").isEmpty();
     }
 
     /** What a node says under a path of HTTP; empty if it does not answer. */
@@ -185,11 +171,11 @@ final class TestCluster implements AutoCloseable {
         }
     }
 
-    private static void await(BooleanSupplier condition) throws InterruptedException {
+    private void await(BooleanSupplier condition) throws InterruptedException {
         long deadline = System.nanoTime() + PATIENCE.toNanos();
         while (!condition.getAsBoolean()) {
             if (System.nanoTime() > deadline) {
-                throw new AssertionError("it does not come about");
+                throw new AssertionError("it does not come about\n" + output());
             }
             TimeUnit.MILLISECONDS.sleep(50);
         }
@@ -237,9 +223,45 @@ final class TestCluster implements AutoCloseable {
         return deeds;
     }
 
-    private Node did(Deed deed, int node) {
+    TestNode node(int which) {
+        return nodes.get(which);
+    }
+
+    /** Notes that something is done. */
+    void did(Deed deed) {
         deeds.merge(deed, 1, Integer::sum);
+    }
+
+    private TestNode did(Deed deed, int node) {
+        did(deed);
         return nodes.get(node);
+    }
+
+    /** The nodes that are to run. */
+    SortedSet<Integer> members() {
+        return members;
+    }
+
+    /** Has a node run from now on, and clients speak to it. */
+    void add(int node) {
+        members.add(node);
+        clients.nodes(members.last() + 1);
+    }
+
+    /** Has a node run no more. */
+    void forget(int node) {
+        members.remove(node);
+        clients.nodes(members.last() + 1);
+    }
+
+    /** The node that says now that it leads, or another one. */
+    int leaderNow(int otherwise) {
+        return members.stream().filter(this::leads).findFirst().orElse(otherwise);
+    }
+
+    private boolean leads(int node) {
+        return nodes.get(node).runs()
+                && LEADS.matcher(ask(node, "/api/v1/status")).find();
     }
 
     /** The node that leads; waits until one does. */
@@ -250,10 +272,8 @@ final class TestCluster implements AutoCloseable {
     int awaitLeaderOtherThan(int former) throws InterruptedException {
         long deadline = System.nanoTime() + PATIENCE.toNanos();
         while (System.nanoTime() < deadline) {
-            for (int i = 0; i < size; i++) {
-                if (i != former
-                        && nodes.get(i).runs()
-                        && LEADS.matcher(ask(i, "/api/v1/status")).find()) {
+            for (int i : members) {
+                if (i != former && leads(i)) {
                     return i;
                 }
             }
@@ -264,7 +284,7 @@ final class TestCluster implements AutoCloseable {
 
     void kill(int... which) throws InterruptedException {
         for (int i : which) {
-            Node node = did(Deed.KILL, i);
+            TestNode node = did(Deed.KILL, i);
             if (node.process != null) {
                 int unused = node.process.kill();
             }
@@ -273,7 +293,7 @@ final class TestCluster implements AutoCloseable {
 
     /** SIGTERM; waits for a good end. */
     void stop(int which) throws IOException, InterruptedException {
-        Node node = did(Deed.STOP, which);
+        TestNode node = did(Deed.STOP, which);
         node.process.terminate();
         int exit = node.process.join(PATIENCE);
         if (exit != 0) {
@@ -286,41 +306,50 @@ final class TestCluster implements AutoCloseable {
         did(Deed.UPGRADE, which).classPath = System.getProperty("java.class.path");
     }
 
+    /** Starts a node that does not run, if it can be. */
+    void startAgain(int which) {
+        try {
+            if (members.contains(which) && !nodes.get(which).isAlive()) {
+                start(which);
+            }
+        } catch (IOException | ServiceException e) {
+            // It is to join, and no other node runs that could invite it.
+        }
+    }
+
+    /**
+     * Whether a node may lose what it has, because no other one has lost something since all were well. What most of
+     * the nodes have forgotten is gone.
+     */
+    boolean spoil(int which) {
+        if (spoilt == NOBODY) {
+            spoilt = which;
+        }
+        clients.plain().loseHandedOff();
+        return spoilt == which;
+    }
+
+    /** Has a node keep a copy of all that it has; it stops for that. */
+    void copy(int which) throws IOException, InterruptedException {
+        stop(which);
+        nodes.get(which).copy();
+        heal();
+        awaitWrites(WRITES_AFTER_COPY);
+    }
+
     /** Deletes all that a node has; it does not run. */
     void wipe(int which) throws IOException {
-        Scratch.deleteAll(did(Deed.WIPE, which).data());
+        did(Deed.WIPE, which).wipe();
     }
 
     /** Changes a bit in a file of a node, which does not run. */
     void damage(int which, SplittableRandom random) throws IOException {
-        List<Path> files;
-        try (Stream<Path> all = Files.walk(did(Deed.DAMAGE, which).data())) {
-            files = all.filter(
-                            file -> Files.isRegularFile(file) && file.toFile().length() > 0)
-                    .sorted()
-                    .toList();
-        }
-        Path file = files.get(random.nextInt(files.size()));
-        byte[] bytes = Files.readAllBytes(file);
-        int place = random.nextInt(bytes.length);
-        bytes[place] ^= (byte) (1 << random.nextInt(8));
-        Path unused = Files.write(file, bytes);
-        System.out.println("damaged byte " + place + " of " + file);
-    }
-
-    /** Has the data spread over one shard more, unless there are many; does not wait for that. */
-    void divide() throws IOException {
-        try (ClusterClient client = client(NOBODY)) {
-            int count = client.shards().size();
-            deeds.merge(Deed.DIVIDE, 1, Integer::sum);
-            client.divide(isDivided ? Math.min(MOST_SHARDS, count + 1) : 2);
-            isDivided = true;
-        }
+        did(Deed.DAMAGE, which).damage(random);
     }
 
     /** Has a node take a backup while clients write, and compares it with what they were answered. */
     void backUp(int which) throws IOException {
-        Node node = nodes.get(which);
+        TestNode node = nodes.get(which);
         List<KeyHistory> histories = clients.present();
         long start = System.nanoTime();
         String report = ask(which, "POST", "/api/v1/checkpoint");
@@ -337,7 +366,7 @@ final class TestCluster implements AutoCloseable {
 
     /** Begins to upload a long value to a node. */
     Thread upload(int which, SplittableRandom random) {
-        Node unused = did(Deed.UPLOAD, which);
+        TestNode unused = did(Deed.UPLOAD, which);
         return clients.upload(which, random);
     }
 
@@ -399,24 +428,14 @@ final class TestCluster implements AutoCloseable {
     }
 
     void pause(int which) throws IOException, InterruptedException {
-        Node node = did(Deed.PAUSE, which);
-        node.process.pause();
-        node.paused = true;
-    }
-
-    void resume(int which) throws IOException, InterruptedException {
-        Node node = nodes.get(which);
-        if (node.paused && node.process != null) {
-            node.process.resume();
-        }
-        node.paused = false;
+        did(Deed.PAUSE, which).pause();
     }
 
     /** Takes what was not forced from the disks of some nodes, all at once, and ends them. */
     void cutPower(int... which) throws IOException, InterruptedException {
         for (int i : which) {
             // A force that the cut interrupts succeeds, which nobody must live to see.
-            Node node = did(Deed.POWER_CUT, i);
+            TestNode node = did(Deed.POWER_CUT, i);
             if (node.runs()) {
                 node.process.pause();
             }
@@ -425,7 +444,7 @@ final class TestCluster implements AutoCloseable {
             long unused = nodes.get(i).volume.cut();
         }
         for (int i : which) {
-            Node node = nodes.get(i);
+            TestNode node = nodes.get(i);
             if (node.process != null) {
                 int unused = node.process.kill();
             }
@@ -436,13 +455,13 @@ final class TestCluster implements AutoCloseable {
 
     /** Loses what one node sends to another. */
     void cut(int from, int to) throws IOException {
-        Node unused = did(Deed.CUT_LINK, from);
+        TestNode unused = did(Deed.CUT_LINK, from);
         network.cut(from, to);
     }
 
     /** Cuts a node off from the others, but not from the clients. */
     void isolate(int node) throws IOException {
-        for (int other = 0; other < size; other++) {
+        for (int other = 0; other < MOST_NODES; other++) {
             if (other != node) {
                 cut(node, other);
                 cut(other, node);
@@ -451,7 +470,7 @@ final class TestCluster implements AutoCloseable {
     }
 
     void slowNetwork(int node, int kilobits) throws IOException {
-        Node unused = did(Deed.SLOW_LINK, node);
+        TestNode unused = did(Deed.SLOW_LINK, node);
         network.slow(node, kilobits);
     }
 
@@ -463,43 +482,57 @@ final class TestCluster implements AutoCloseable {
 
     /** Takes all the space that a node's disk has left. */
     void fill(int node) throws IOException {
-        Volume.crowd(did(Deed.FULL_DISK, node).filler());
+        did(Deed.FULL_DISK, node).fill();
     }
 
     /** Has a rule of {@code cluster.btm} strike at a node; see {@link Switches}. */
     void turnOn(int node, String name, long value) throws IOException {
-        Path unused = Files.writeString(
-                did(Deed.SWITCH, node).directory.resolve("switches").resolve(name), String.valueOf(value));
+        did(Deed.SWITCH, node).turnOn(name, value);
     }
 
-    /** Ends whatever was done to the nodes, and starts those that do not run. */
+    /** Has a node be lost: nobody starts it before {@link #heal}. */
+    void lose(int which) throws InterruptedException {
+        nodes.get(which).isLost = true;
+        kill(which);
+    }
+
+    /**
+     * Ends whatever was done to the nodes, and starts those that do not run, until all are members and what the
+     * operator has begun is done.
+     */
     void heal() throws IOException, InterruptedException {
         healNetwork();
         if (clients != null) {
             clients.loseAnswers(false);
         }
-        List<Node> started = new ArrayList<>();
-        for (int i = 0; i < size; i++) {
-            Node node = nodes.get(i);
-            Files.deleteIfExists(node.filler());
-            for (String name : Switches.NAMES) {
-                Files.deleteIfExists(node.directory.resolve("switches").resolve(name));
-            }
-            resume(i);
-            if (!node.runs()) {
-                start(i);
-                started.add(node);
-            }
+        for (TestNode node : nodes) {
+            node.heal();
         }
-        for (Node node : started) {
-            node.process.await(PATIENCE, () -> node.process.said(READY), READY);
+        await(() -> {
+            members.forEach(this::startAgain);
+            return operator.isIdle() && members.stream().allMatch(this::isReady);
+        });
+        spoilt = NOBODY;
+    }
+
+    /** Ends whatever was done to the nodes, and starts those that do not run, but for those that are lost. */
+    synchronized void repair() throws IOException, InterruptedException {
+        healNetwork();
+        for (TestNode node : nodes) {
+            node.resume();
+        }
+        for (int i : members) {
+            TestNode node = nodes.get(i);
+            if (!node.isAlive() && !node.isLost) {
+                start(i);
+            }
         }
     }
 
-    void start(int which) throws IOException {
-        Node node = nodes.get(which);
-        if (node.process != null) {
-            keepOutput(node);
+    synchronized void start(int which) throws IOException {
+        TestNode node = nodes.get(which);
+        if (node.isAlive()) {
+            return;
         }
         List<String> arguments =
                 new ArrayList<>(List.of("serve", "--data", node.data().toString()));
@@ -507,21 +540,38 @@ final class TestCluster implements AutoCloseable {
         if (!NodeDirectory.isNode(node.data())) {
             arguments.addAll(List.of("--join", invitation(which)));
         }
+        launch(which, arguments);
+    }
+
+    /**
+     * Runs a command in the place of a node that is off, where it may be interrupted as a node may; returns the exit.
+     */
+    int run(int which, String... arguments) throws IOException, InterruptedException {
+        launch(which, List.of(arguments));
+        return nodes.get(which).process.join(PATIENCE);
+    }
+
+    private void launch(int which, List<String> arguments) throws IOException {
+        TestNode node = nodes.get(which);
+        if (node.process != null) {
+            node.keepOutput();
+        }
         List<String> all = new ArrayList<>(options);
-        all.add("-Dstave.crash.switches=" + node.directory.resolve("switches"));
+        all.add("-Dstave.crash.switches=" + node.switches());
         node.process = Jvm.start(network.enter(which), node.classPath, Main.class.getName(), all, arguments);
-        node.paused = false;
     }
 
     /** What a node needs to join, from any other that runs. */
     private String invitation(int which) throws IOException {
         try (ClusterClient client = client(which)) {
-            return client.invite();
+            String replaces = nodes.get(which).replaces;
+            return replaces.isEmpty() ? client.invite() : client.inviteInPlaceOf(replaces);
         }
     }
 
-    private ClusterClient client(int notThis) throws IOException {
-        for (Node node : nodes) {
+    /** Speaks to the cluster, but not in the name of one node. */
+    ClusterClient client(int notThis) throws IOException {
+        for (TestNode node : nodes) {
             if (node.runs() && nodes.indexOf(node) != notThis) {
                 return new ClusterClient(node.data());
             }
@@ -529,77 +579,16 @@ final class TestCluster implements AutoCloseable {
         throw new IOException("no other node runs");
     }
 
-    /** Has more nodes join, and clients use them; does not wait for that. */
-    void grow() throws IOException {
-        for (size = NODES; size < MOST_NODES; size++) {
-            start(size);
-        }
-        clients.nodes(size);
-    }
-
-    /** Has those leave again; does not wait for that, for they first give their shards to others. */
-    void shrink() throws IOException {
-        clients.nodes(NODES);
-        try (ClusterClient client = client(NOBODY)) {
-            for (int node = NODES; node < MOST_NODES; node++) {
-                boolean unused = client.remove(name(node));
-            }
-        }
-    }
-
-    /** Waits until they have left, and ends them. */
-    void awaitShrunk() throws IOException, InterruptedException {
-        for (int node = NODES; node < MOST_NODES; node++) {
-            remove(node);
-        }
-        size = NODES;
-        for (int node = NODES; node < MOST_NODES; node++) {
-            kill(node);
-            wipe(node);
-        }
-    }
-
-    private String name(int node) {
+    /** How the cluster calls a node. */
+    String name(int node) {
         return network.address(node) + ":" + Founding.PORT;
-    }
-
-    /** Removes a node from the cluster, as {@code stave cluster remove} does; waits until that is done. */
-    void remove(int which) throws IOException, InterruptedException {
-        String name = name(which);
-        Node unused = did(Deed.REMOVE, which);
-        long deadline = System.nanoTime() + PATIENCE.toNanos();
-        try (ClusterClient client = client(which)) {
-            while (true) {
-                try {
-                    boolean atOnce = client.remove(name);
-                    while (!atOnce && client.replicas(name) >= 0 && System.nanoTime() < deadline) {
-                        TimeUnit.MILLISECONDS.sleep(200);
-                    }
-                    return;
-                } catch (ServiceException e) {
-                    if (String.valueOf(e.getMessage()).startsWith("there is no node")) {
-                        return; // a former try has come through, though its answer has not
-                    }
-                    if (System.nanoTime() > deadline) {
-                        throw new AssertionError(name + " cannot be removed: " + e.getMessage() + "\n" + output());
-                    }
-                    TimeUnit.MILLISECONDS.sleep(200);
-                }
-            }
-        }
-    }
-
-    private static void keepOutput(Node node) throws IOException {
-        Path log = node.directory.resolve("output");
-        String before = Files.exists(log) ? Files.readString(log) : "";
-        Path unused = Files.writeString(log, before + node.process.output() + "\n\n");
     }
 
     /** What the processes have said since their start. */
     String output() {
         StringBuilder text = new StringBuilder();
         for (int i = 0; i < MOST_NODES; i++) {
-            Node node = nodes.get(i);
+            TestNode node = nodes.get(i);
             text.append("node ")
                     .append(i)
                     .append(node.runs() ? "" : ", which does not run")
@@ -616,17 +605,17 @@ final class TestCluster implements AutoCloseable {
 
     @Override
     public void close() throws IOException {
-        for (Node node : nodes) {
+        for (TestNode node : nodes) {
             if (node.process != null) {
                 try {
                     int unused = node.process.kill();
                 } catch (InterruptedException e) {
                     Thread.currentThread().interrupt();
                 }
-                keepOutput(node);
+                node.keepOutput();
             }
         }
-        for (Node node : nodes) {
+        for (TestNode node : nodes) {
             if (node.volume != null) {
                 node.volume.close();
             }

@@ -6,6 +6,7 @@ import io.stave.cli.commands.MergeCommand;
 import io.stave.cli.commands.RepairCommand;
 import io.stave.cli.commands.RestoreCommand;
 import io.stave.cli.common.CommandException;
+import io.stave.cli.data.ChangesCommand;
 import io.stave.cli.data.DeleteCommand;
 import io.stave.cli.data.ExportCommand;
 import io.stave.cli.data.GetCommand;
@@ -87,6 +88,7 @@ public final class Main implements Runnable {
         COMMANDS.put("put", PutCommand.class);
         COMMANDS.put("delete", DeleteCommand.class);
         COMMANDS.put("scan", ScanCommand.class);
+        COMMANDS.put("changes", ChangesCommand.class);
         COMMANDS.put("export", ExportCommand.class);
         COMMANDS.put("import", ImportCommand.class);
         COMMANDS.put("info", InfoCommand.class);

@@ -2,15 +2,14 @@ package io.stave.cluster;
 
 import com.alipay.sofa.jraft.entity.PeerId;
 import com.google.protobuf.Struct;
-import io.stave.cluster.control.Coordinator;
-import io.stave.cluster.control.Invitation;
-import io.stave.cluster.control.Members;
-import io.stave.cluster.control.Membership;
 import io.stave.cluster.control.Recovery;
 import io.stave.cluster.control.ShardInfoForm;
-import io.stave.cluster.control.Voters;
 import io.stave.cluster.group.NodeContext;
+import io.stave.cluster.handoff.HandOffDelivery;
 import io.stave.cluster.handoff.HandOffs;
+import io.stave.cluster.members.Invitation;
+import io.stave.cluster.members.Members;
+import io.stave.cluster.members.Membership;
 import io.stave.cluster.node.HandOffStore;
 import io.stave.cluster.node.HandOffStore.Item;
 import io.stave.cluster.node.NodeDirectory;
@@ -162,7 +161,7 @@ public final class ClusterClient implements AutoCloseable {
      * @param member {@code host:port}
      */
     public List<Item> handOffs(String member) {
-        return Fields.texts(askMember(member, HandOffs.LIST, Fields.of()), HandOffs.LIST).stream()
+        return Fields.texts(askMember(member, HandOffDelivery.LIST, Fields.of()), HandOffDelivery.LIST).stream()
                 .map(HandOffs::decode)
                 .toList();
     }
@@ -175,7 +174,8 @@ public final class ClusterClient implements AutoCloseable {
      * @return whether the member had it
      */
     public boolean decide(String member, Item item, boolean apply) {
-        return Fields.isTrue(askMember(member, HandOffs.DECIDE, Fields.of("id", item.id(), "apply", apply)), "done");
+        return Fields.isTrue(
+                askMember(member, HandOffDelivery.DECIDE, Fields.of("id", item.id(), "apply", apply)), "done");
     }
 
     private Struct askMember(String member, String name, Struct fields) {
@@ -203,7 +203,7 @@ public final class ClusterClient implements AutoCloseable {
      * have to lie in one slot.
      */
     public void divide(int shards) {
-        Struct unused = ask(Coordinator.DIVIDE, Fields.of("count", shards));
+        Struct unused = ask(Membership.DIVIDE, Fields.of("count", shards));
     }
 
     /**
@@ -240,7 +240,7 @@ public final class ClusterClient implements AutoCloseable {
      * one end it.
      */
     public void primary(String region) {
-        Struct unused = ask(Voters.PRIMARY, Fields.of("region", region));
+        Struct unused = ask(Membership.PRIMARY, Fields.of("region", region));
     }
 
     @Override

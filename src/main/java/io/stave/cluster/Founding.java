@@ -5,7 +5,6 @@ import com.alipay.sofa.jraft.entity.PeerId;
 import com.google.protobuf.Struct;
 import io.stave.Stave;
 import io.stave.backup.PrivateDirectory;
-import io.stave.cluster.control.Invitation;
 import io.stave.cluster.group.Forms;
 import io.stave.cluster.group.GroupContext;
 import io.stave.cluster.group.LogStore;
@@ -14,6 +13,7 @@ import io.stave.cluster.group.NodeContext;
 import io.stave.cluster.group.ReplicaMachine;
 import io.stave.cluster.machine.Directories;
 import io.stave.cluster.machine.Machine;
+import io.stave.cluster.members.Invitation;
 import io.stave.cluster.node.Epochs;
 import io.stave.cluster.node.NodeDirectory;
 import io.stave.cluster.node.NodeFile;
@@ -23,6 +23,7 @@ import io.stave.cluster.wire.Authority;
 import io.stave.cluster.wire.Control;
 import io.stave.cluster.wire.Fields;
 import io.stave.cluster.wire.Network;
+import io.stave.replica.ReplicaChanges;
 import io.stave.replica.ReplicaState;
 import io.stave.service.ServiceException;
 import java.io.IOException;
@@ -79,6 +80,7 @@ public final class Founding {
             // Its files are links, so that the single store stays whole until all is done.
             try (Stave store = Stave.open(single)) {
                 var unused = store.checkpoint(ReplicaMachine.data(next));
+                ReplicaChanges.takeOver(store, ReplicaMachine.data(next));
             }
         }
         // The engine writes the members as entry 1, and cuts it off only if the data is ahead of it.

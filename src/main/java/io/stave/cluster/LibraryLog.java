@@ -1,6 +1,6 @@
 package io.stave.cluster;
 
-import io.stave.cluster.control.Members;
+import io.stave.cluster.members.Members;
 import java.lang.System.Logger;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;

@@ -10,28 +10,30 @@ import io.stave.StoreHealth;
 import io.stave.backup.BackupException;
 import io.stave.backup.Progress;
 import io.stave.backup.Repository;
-import io.stave.cluster.control.BackupShares;
-import io.stave.cluster.control.ClusterBackup;
-import io.stave.cluster.control.Coordinator;
-import io.stave.cluster.control.FormAgreement;
-import io.stave.cluster.control.Members;
-import io.stave.cluster.control.Membership;
+import io.stave.cluster.backup.BackupShares;
+import io.stave.cluster.backup.ClusterBackup;
+import io.stave.cluster.control.Admission;
+import io.stave.cluster.control.Controller;
 import io.stave.cluster.control.Placement;
 import io.stave.cluster.control.Recovery;
-import io.stave.cluster.control.Rejoining;
-import io.stave.cluster.control.Voters;
-import io.stave.cluster.group.Forms;
 import io.stave.cluster.group.Member;
 import io.stave.cluster.group.NodeContext;
 import io.stave.cluster.handoff.HandOffs;
+import io.stave.cluster.handoff.Others;
 import io.stave.cluster.machine.Machine;
+import io.stave.cluster.members.Members;
+import io.stave.cluster.members.Membership;
+import io.stave.cluster.members.Rejoining;
 import io.stave.cluster.node.HandOffStore;
 import io.stave.cluster.node.NodeDirectory;
 import io.stave.cluster.node.NodeFile;
 import io.stave.cluster.node.Run;
 import io.stave.cluster.route.LocalShard;
+import io.stave.cluster.route.Question;
 import io.stave.cluster.route.Router;
+import io.stave.cluster.route.ShardFeed;
 import io.stave.cluster.route.ShardMap;
+import io.stave.cluster.route.ShardService;
 import io.stave.cluster.route.Shards;
 import io.stave.cluster.wire.Authority;
 import io.stave.cluster.wire.Control;
@@ -41,11 +43,14 @@ import io.stave.cluster.wire.Network;
 import io.stave.metrics.StaveMetrics;
 import io.stave.replica.Housekeeping;
 import io.stave.replica.LoggedUpload;
-import io.stave.replica.Question;
+import io.stave.replica.feed.PresentValues;
+import io.stave.service.ChangedKeys;
 import io.stave.service.Key;
 import io.stave.service.KeyValueService;
 import io.stave.service.MemberState;
+import io.stave.service.Message;
 import io.stave.service.Namespace;
+import io.stave.service.Procedure;
 import io.stave.service.ServiceException;
 import io.stave.service.ServiceException.Reason;
 import io.stave.service.ShardInfo;
@@ -64,6 +69,7 @@ import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
+import java.util.function.Consumer;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -84,7 +90,6 @@ public final class ReplicatedStore implements KeyValueService {
 
     private static final int WORKERS = 4;
     private static final long COLLECT_SECONDS = 600;
-    private static final long SILENT_MILLIS = 5_000;
 
     private final Path root;
     private final PeerId self;
@@ -99,11 +104,9 @@ public final class ReplicatedStore implements KeyValueService {
     private final Shards shards;
     private final LocalShard home;
     private final Members members;
-    private final Coordinator coordinator;
+    private final Controller controller;
     private final Router router;
-    private final FormAgreement forms;
-    private final Voters voters;
-    private final Recovery recovery;
+    private final ShardFeed feed;
     private final HandOffs handOffs;
     private final BackupShares backups;
     private final NodeStats stats;
@@ -180,7 +183,7 @@ public final class ReplicatedStore implements KeyValueService {
         this.network = new Network(identity);
         this.listener = new Listener(network, self.getEndpoint());
         this.control = new Control(network);
-        this.membership = new Membership(root, file, authority, control, this::member, workers);
+        this.membership = new Membership(root, file, region, control, this::member, workers);
         this.node = NodeContext.of(root, workers, machine, quotas, region);
         this.node.epoch().set(file.epoch());
         RaftRpcServerFactory.addRaftRequestProcessors(listener, network.workers(), network.workers(), Runnable::run);
@@ -193,57 +196,40 @@ public final class ReplicatedStore implements KeyValueService {
                     .map(shard -> shard.member().replica())
                     .toList());
             this.router = new Router(shards);
-            this.forms = new FormAgreement(home);
-            this.voters = new Voters(home, members);
-            this.coordinator = new Coordinator(shards, members, voters, control);
+            this.feed = new ShardFeed(shards, node);
+            this.controller = new Controller(shards, members, membership, control);
             this.handOffs = new HandOffs(
                     self,
                     node,
                     shards,
-                    members,
+                    Others.of(members, control),
                     router,
-                    control,
                     () -> membership.isMember() && !home.supervisor().isStopped());
             this.backups = new BackupShares(root, self.getEndpoint().toString(), shards, control);
-            this.recovery = new Recovery(authority, network, membership, shards, members, control);
+            new Recovery(authority, network, membership, shards, members, control).serve();
             shards.serve(control);
-            membership.serve(coordinator, shards, forms, voters);
-            listener.registerProcessor(shards);
+            NodeDirectory.note(data(), self); // An earlier release has left none.
+            new Admission(authority, control, this::member, membership, controller, shards).serve();
+            listener.registerProcessor(new ShardService(home, shards::local, shards.messenger()));
             listener.registerProcessor(control);
             listen();
         } catch (RuntimeException e) {
             shutdown();
             throw e;
         }
-        members.watch();
+        controller.start();
         lookAfterAll();
     }
 
     private void lookAfterAll() {
         housekeeping.repeat("looking after the replica of all nodes", 1, home::watch);
         housekeeping.repeat("looking after the shards", 1, shards::watch);
-        housekeeping.repeat("agreeing on new forms", 1, () -> {
-            forms.watch(members.forms());
-            node.handOffs().known(node.forms().has(Forms.HAND_OFFS));
-        });
         housekeeping.repeat("sending writes that waited for a leader", 1, handOffs::watch);
-        housekeeping.repeat("going on without lost nodes", 1, recovery::watch);
         housekeeping.repeat("deleting the data of an earlier node here", 1, this::deleteOldData);
-        housekeeping.repeat("looking for the members", 1, whileTakingPart(() -> membership.watch(isBehind())));
-        housekeeping.repeat("deciding who votes", 1, whileTakingPart(voters::watch));
-        housekeeping.repeat("placing the shards", 1, whileTakingPart(coordinator::step));
         housekeeping.repeat("tidying up long values", COLLECT_SECONDS, () -> {
             home.collect();
             shards.here().forEach(LocalShard::collect);
         });
-    }
-
-    private Runnable whileTakingPart(Runnable job) {
-        return () -> {
-            if (!member().hasFailed()) {
-                job.run();
-            }
-        };
     }
 
     private void deleteOldData() {
@@ -265,15 +251,6 @@ public final class ReplicatedStore implements KeyValueService {
         }
     }
 
-    /** Whether this node does not hear any more what happens. */
-    private boolean isBehind() {
-        try {
-            return home.leader().lag() > SILENT_MILLIS;
-        } catch (ServiceException e) {
-            return false; // It was removed or stopped, and knows that.
-        }
-    }
-
     @Override
     public CompletableFuture<@Nullable Value> get(Key key, Consistency consistency) {
         return consistency == Consistency.ONE ? handOffs.get(key) : router.get(key, consistency);
@@ -281,9 +258,9 @@ public final class ReplicatedStore implements KeyValueService {
 
     @Override
     public CompletableFuture<Outcome> execute(Transaction transaction, Consistency consistency) {
-        return transaction.onlyReads()
-                ? router.execute(transaction, consistency)
-                : handOffs.execute(transaction, consistency);
+        // Nearly all go straight to the shards.
+        boolean isPlain = transaction.onlyReads() || consistency != Consistency.ONE && handOffs.isIdle();
+        return isPlain ? router.execute(transaction, consistency) : handOffs.execute(transaction, consistency);
     }
 
     @Override
@@ -291,6 +268,26 @@ public final class ReplicatedStore implements KeyValueService {
         // Redis clients choose a level for reads alone.
         boolean writes = consistency == Consistency.ONE && !transaction.onlyReads();
         return router.executeTogether(transaction, writes ? Consistency.QUORUM : consistency);
+    }
+
+    @Override
+    public void serve(Procedure procedure) {
+        node.procedures().serve(procedure);
+    }
+
+    @Override
+    public CompletableFuture<List<byte[]>> call(List<Procedure.Call> calls) {
+        return router.call(calls);
+    }
+
+    @Override
+    public void publish(Message message) {
+        shards.messenger().send(message);
+    }
+
+    @Override
+    public void hear(Consumer<Message> listener) {
+        shards.messenger().hear(listener);
     }
 
     @Override
@@ -317,6 +314,18 @@ public final class ReplicatedStore implements KeyValueService {
             boolean values,
             Consistency consistency) {
         return router.list(namespace, prefix, after, limit, values, consistency);
+    }
+
+    @Override
+    public CompletableFuture<ChangedKeys> changes(ChangedKeys.Query query) {
+        return query.valueBytes() == 0
+                ? feed.ask(query)
+                : feed.ask(query).thenCompose(changed -> PresentValues.add(this, query, changed));
+    }
+
+    @Override
+    public void endWaits() {
+        feed.endWaits();
     }
 
     @Override
@@ -368,8 +377,11 @@ public final class ReplicatedStore implements KeyValueService {
      */
     public io.stave.backup.Upload.Result backUp(
             Repository repository, String server, Duration keep, Progress progress) {
-        Path data = Objects.requireNonNull(root.toAbsolutePath().getParent(), "it lies in the server's directory");
-        return new ClusterBackup(shards, members, control, repository, server, progress).run(data, keep);
+        return new ClusterBackup(shards, members, control, repository, server, progress).run(data(), keep);
+    }
+
+    private Path data() {
+        return Objects.requireNonNull(root.toAbsolutePath().getParent(), "it lies in the server's directory");
     }
 
     /** {@return where the node is that leads, as far as this one knows; null if none does} */
@@ -446,7 +458,7 @@ public final class ReplicatedStore implements KeyValueService {
             hasStarted = problem == null;
         }
         if (problem == null && health.ready()) {
-            problem = home.leader().trouble();
+            problem = home.trouble();
         }
         return problem == null
                 ? health
@@ -475,7 +487,7 @@ public final class ReplicatedStore implements KeyValueService {
         if (consistency != Consistency.ALL) {
             return voting / 2 + 1;
         }
-        return shards.map().isDivided() ? voting + voters.regions().others() : members.count();
+        return shards.map().isDivided() ? voting + controller.regions().others() : members.count();
     }
 
     @Override
@@ -485,14 +497,7 @@ public final class ReplicatedStore implements KeyValueService {
 
     @Override
     public long lag() {
-        return shards.map().isDivided()
-                ? shards.here().stream()
-                        // Others answer for those whose data is not to be trusted.
-                        .filter(shard -> shard.isMember() && !shard.supervisor().isStopped())
-                        .mapToLong(shard -> shard.leader().lag())
-                        .max()
-                        .orElse(0)
-                : home.leader().lag();
+        return shards.lag();
     }
 
     @Override
@@ -503,10 +508,13 @@ public final class ReplicatedStore implements KeyValueService {
 
     @Override
     public void close() {
+        endWaits();
         home.resign(members::handOver, false);
         shards.here()
                 .forEach(shard ->
                         shard.resign(() -> shard.member().handOver(PeerId.ANY_PEER, "it is being stopped"), false));
+        node.procedures().close();
+        controller.close();
         members.close();
         housekeeping.close();
         try {

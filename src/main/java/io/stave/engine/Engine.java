@@ -4,6 +4,7 @@ import io.stave.Batch;
 import io.stave.BatchResult;
 import io.stave.BlobUpload;
 import io.stave.BlobWriter;
+import io.stave.Changes;
 import io.stave.CheckpointReport;
 import io.stave.Durability;
 import io.stave.MergePlan;
@@ -22,6 +23,7 @@ import io.stave.StoreIOException;
 import io.stave.WriteOptions;
 import io.stave.engine.backup.Restore;
 import io.stave.engine.blob.BlobCommit;
+import io.stave.engine.changes.StoreChanges;
 import io.stave.engine.common.ExpiryClock;
 import io.stave.engine.common.KeyBytes;
 import io.stave.engine.common.RecoverableErrors.Work;
@@ -293,6 +295,11 @@ public final class Engine extends ReadCalls implements Stave {
         } finally {
             components.events.ended(begun, "sync");
         }
+    }
+
+    @Override
+    public Changes changes(byte[] prefix) {
+        return StoreChanges.of(components.changes, prefix);
     }
 
     @Override

@@ -1,5 +1,6 @@
 package io.stave.engine;
 
+import io.stave.Changes;
 import io.stave.MergePlan;
 import io.stave.Options;
 import io.stave.ReadOnlyStave;
@@ -8,6 +9,7 @@ import io.stave.Stats;
 import io.stave.Stave;
 import io.stave.StoreIOException;
 import io.stave.StoredRecord;
+import io.stave.engine.changes.StoreChanges;
 import io.stave.engine.merge.ManualMergePicker;
 import io.stave.engine.readonly.SecondaryStore;
 import io.stave.io.FileErrors;
@@ -90,6 +92,11 @@ public final class ReadOnlyEngine extends ReadCalls implements ReadOnlyStave {
         } catch (IOException e) {
             throw failed("planning a merge of", path, e);
         }
+    }
+
+    @Override
+    public Changes changes(byte[] prefix) {
+        return StoreChanges.of(store.changes, prefix);
     }
 
     @Override

@@ -105,11 +105,13 @@ public final class StoreCloser {
         components.writeQueue.close();
         components.periodicSync.close();
         components.statsFile.close();
+        components.manifestEditor.ignoreFollowers();
     }
 
     private void endReads() {
         components.snapshots.close();
         components.reads.close();
+        components.news.changed(); // who waits for changes notices the close
     }
 
     /**

@@ -8,7 +8,9 @@ import io.stave.blob.BlobReference;
 import io.stave.engine.backup.Checkpoints;
 import io.stave.engine.blob.BlobCommit;
 import io.stave.engine.blob.Blobs;
+import io.stave.engine.changes.StoreChanges;
 import io.stave.engine.common.BackgroundErrorHandler;
+import io.stave.engine.common.ChangeSignal;
 import io.stave.engine.common.Counters;
 import io.stave.engine.common.EventDispatcher;
 import io.stave.engine.common.ExpiryClock;
@@ -34,6 +36,7 @@ import io.stave.engine.read.BlobFiles;
 import io.stave.engine.read.ReadContext;
 import io.stave.engine.read.ReadPath;
 import io.stave.engine.recovery.Recovery;
+import io.stave.engine.segments.ChangeRetention;
 import io.stave.engine.segments.HintBuilder;
 import io.stave.engine.segments.KeydirWarmup;
 import io.stave.engine.segments.LiveBlobs;
@@ -104,6 +107,8 @@ public final class StoreComponents {
     final BackgroundMerge backgroundMerge;
     final PeriodicSync periodicSync;
     private final Counters counters = new Counters();
+    final ChangeSignal news = new ChangeSignal();
+    final StoreChanges.Store changes;
     private final StatsReport report;
     private final HealthReport healthReport;
     final StatsFile statsFile;
@@ -132,7 +137,13 @@ public final class StoreComponents {
                 new SegmentSizing(segments, options.mergePolicy(), options.segmentLength(), reserve.volumeBytes());
         this.space = new DiskSpace(directory, segments, sizing, reserve, this::refused, events);
         this.manifestEditor = new ManifestEditor(
-                directory, health, recovered.manifest(), recovered.nextSegmentId(), space::makeRoomForManifest);
+                directory,
+                health,
+                recovered.manifest(),
+                recovered.nextSegmentId(),
+                space::makeRoomForManifest,
+                new ChangeRetention(
+                        options.keepChanges(), clock, recovered.manifest().kept(), recovered.nextSequence() - 1));
         ReadLatency latency = new ReadLatency();
         ReadContext reading = new ReadContext(
                 directory,
@@ -160,11 +171,12 @@ public final class StoreComponents {
                 counters,
                 events,
                 mapping -> reclaimer.retire(mapping::release),
+                news,
                 inline);
         SegmentHints segmentHints = new SegmentHints(writing);
         this.sealer = new Sealer(writing, segmentHints, this::sealed);
         this.log = new ActiveLog(writing, options.segmentLength(), segmentHints, sealer);
-        this.periodicSync = new PeriodicSync(log, this::appendSyncMarker, health, inline);
+        this.periodicSync = new PeriodicSync(log, this::appendSyncMarker, writing);
         this.snapshots =
                 new Snapshots(reading, reads, reclaimer, health, options.snapshotBytes(), recovered.nextSequence() - 1);
         this.keydirUpdater = new KeydirUpdater(keydir, segments, liveBlobs, snapshots, segmentHints::supersede);
@@ -178,13 +190,20 @@ public final class StoreComponents {
         this.sweeper = new Sweeper(writing, keydirUpdater, System::nanoTime);
         this.checkpoints =
                 new Checkpoints(directory, manifestEditor, writeQueue, log, sealer, snapshots, liveBlobs, health);
-        MergeInputs inputs = new MergeInputs(segments, sizing, space, reclaimer);
+        MergeInputs inputs = new MergeInputs(segments, sizing, space, reclaimer, manifestEditor.retention());
         this.merger = new Merger(
                 writing, keydirUpdater, keydirWarmup, writeQueue, log, sealer, reclaimer, inputs, snapshots, sweeper);
         MergeRateLimiter limiter = new MergeRateLimiter(
                 options.mergePolicy(), latency, NanoClock.SYSTEM, controller::engaged, merger::awaited, Thread::yield);
         this.backgroundMerge = new BackgroundMerge(
                 writing, options, merger, inputs, controller, limiter, NanoClock.SYSTEM, this::sweep);
+        this.changes = new StoreChanges.Store(
+                manifestEditor.storeId(),
+                new OwnChanges(reads, snapshots::published, log, manifestEditor, news, health),
+                reads,
+                reading.hash(),
+                reading.blobs(),
+                events);
         this.report = new StatsReport(counters, recovery);
         this.healthReport = new HealthReport(directory.path(), health, space, segments);
         this.statsFile = new StatsFile(directory, this::stats, space::roomForAdvice, health, inline);

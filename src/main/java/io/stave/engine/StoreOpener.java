@@ -53,6 +53,9 @@ public final class StoreOpener {
             Recovery.Recovered recovered = recover(context, reserve);
             components = new StoreComponents(context, lock, reserve, recovered);
             start(components, recovered);
+            if (context.options().keepChanges() != null) {
+                components.changes.source().follow(); // says so to readers in other processes
+            }
             return components;
         } catch (IOException | RuntimeException | Error e) {
             if (components == null) {

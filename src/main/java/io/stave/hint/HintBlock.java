@@ -33,6 +33,11 @@ record HintBlock(long offset, ByteBuffer bytes, int[] places) {
         return count > 0 && place == end ? new HintBlock(offset, bytes, places) : null;
     }
 
+    /** Whether its keys are long. */
+    boolean isLong() {
+        return LongBlocks.isLong(bytes.capacity());
+    }
+
     /** How many entries it has. */
     int count() {
         return places.length;

@@ -55,11 +55,12 @@ final class HintFormat {
 
     /**
      * Versions 1 and 2 have no index, and their entries come in any order. In versions 1 and 3 only one of several keys
-     * with the same fingerprint may be listed, the one that was written last; in 2 and 4 each key is.
+     * with the same fingerprint may be listed, the one that was written last; in 2 and 4 each key is. Versions 5 and 6
+     * are as 3 and 4, but the index has only beginnings of long keys.
      */
     private static final int FIRST_SORTED_VERSION = 3;
 
-    static final int NEWEST_VERSION = 4;
+    static final int NEWEST_VERSION = 6;
 
     private static final long FILTER_MAGIC = FileHeader.magic("STAVEFLT");
     private static final long INDEX_MAGIC = FileHeader.magic("STAVEIDX");
@@ -109,9 +110,9 @@ final class HintFormat {
 
     // ---- versions
 
-    /** The version that is written. */
-    static int version(boolean byKeys) {
-        return byKeys ? FIRST_SORTED_VERSION + 1 : FIRST_SORTED_VERSION;
+    /** The version that is written: the oldest one that says how the hint is to be read. */
+    static int version(boolean byKeys, boolean shortened) {
+        return FIRST_SORTED_VERSION + (byKeys ? 1 : 0) + (shortened ? 2 : 0);
     }
 
     /** Whether the entries are sorted, and there is an index. */

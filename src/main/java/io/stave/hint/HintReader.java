@@ -12,6 +12,7 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 import java.nio.file.NoSuchFileException;
+import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -19,6 +20,9 @@ import org.jspecify.annotations.Nullable;
  * entries are used. Not thread-safe.
  */
 public final class HintReader implements AutoCloseable {
+
+    /** The bytes of an index that are read at a time: more than the longest fence. */
+    private static final int INDEX_PIECE = 2 * HintIndex.MAX_FENCE;
 
     private final ReadableFile file;
     private final StoreId storeId;
@@ -213,6 +217,11 @@ public final class HintReader implements AutoCloseable {
         return new HintWalk(this, FileHeader.LENGTH, from);
     }
 
+    /** About how many bytes {@link #walk(long)} reads for all entries: those of the file once for each slice. */
+    public long walkedBytes() {
+        return isSorted() ? blocksEnd * (1 + blocksEnd / HintSorter.MOST) : blocksEnd;
+    }
+
     /**
      * Returns the index of the blocks, or null if the entries are not sorted and there is none.
      *
@@ -223,28 +232,45 @@ public final class HintReader implements AutoCloseable {
         if (!HintFormat.isSorted(version)) {
             return null;
         }
-        int covered = (int) (filterOffset - blocksEnd) - HintFormat.CHECKSUM_LENGTH;
-        ByteBuffer bytes = read(blocksEnd, covered + HintFormat.CHECKSUM_LENGTH);
+        long runsEnd = filterOffset - HintIndex.TAIL_LENGTH;
+        HintIndex.Parser parser = new HintIndex.Parser();
+        boolean sensible = true;
+        CRC32C crc = new CRC32C();
+        ByteBuffer piece = allocate((int) Math.min(runsEnd - blocksEnd, INDEX_PIECE));
+        for (long at = blocksEnd; at < runsEnd; ) {
+            int begin = piece.position();
+            int length = (int) Math.min(piece.remaining(), runsEnd - at);
+            fill(piece.limit(begin + length), at);
+            at += length;
+            crc.update(piece.array(), begin, length);
+            sensible &= parser.take(piece.flip());
+            piece = sensible ? piece.compact() : piece.clear();
+        }
+        ByteBuffer tail = read(runsEnd, HintIndex.TAIL_LENGTH);
+        int lengthLength = HintIndex.TAIL_LENGTH - HintFormat.CHECKSUM_LENGTH;
+        crc.update(tail.array(), 0, lengthLength);
         int mask = ChecksumMask.at(HintFormat.indexSeed(storeId, segmentId), blocksEnd);
-        verify("the index", blocksEnd, bytes.getInt(covered), HintFormat.checksum(bytes, 0, covered) ^ mask);
-        HintIndex index = HintIndex.read(bytes, (int) (filterOffset - blocksEnd) - HintIndex.TAIL_LENGTH);
-        if (index == null) {
+        verify("the index", blocksEnd, tail.getInt(lengthLength), (int) crc.getValue() ^ mask);
+        if (!sensible || piece.position() > 0 || !parser.isComplete()) {
             throw bad("the index at offset " + blocksEnd + " makes no sense");
         }
-        return index;
+        return parser.finish();
     }
 
     /**
      * Reads and verifies a block that the index names. Thread-safe.
      *
+     * @param into where it is read to, if that is long enough
      * @throws BadHintException if it does not verify
      */
-    HintBlock readBlock(long at, int length) throws BadHintException {
+    HintBlock readBlock(long at, int length, ByteBuffer into) throws BadHintException {
         int payload = length - HintFormat.BLOCK_HEADER_LENGTH - HintFormat.CHECKSUM_LENGTH;
         if (payload < 1 || length > HintFormat.MAX_BLOCK) {
             throw badBlock(at, "has " + length + " bytes by the index");
         }
-        ByteBuffer block = read(at, length);
+        ByteBuffer block =
+                into.capacity() < length ? allocate(length) : into.clear().limit(length);
+        fill(block, at);
         verifyBlock(block, 0, at, payload);
         HintBlock read = HintFormat.payloadLength(block, 0) == payload ? HintBlock.of(at, block, this) : null;
         if (read == null) {

@@ -5,15 +5,18 @@ import java.nio.ByteOrder;
 import java.util.Arrays;
 
 /**
- * Sorts the entries of hints by the unsigned bytes of their keys, as many as fit into {@value #MOST} bytes.
+ * Sorts the entries of hints by the unsigned bytes of their keys, as many as fit into {@link #MOST} bytes.
  *
  * <p>A multikey quicksort: it compares seven bytes of the keys at a time, stored beside the positions of the entries,
  * and the next seven only if these are equal. Not thread-safe.
  */
 public final class HintSorter {
 
-    /** The memory for entries, their places, and what is compared, in bytes. */
-    public static final int MOST = 16 << 20;
+    /**
+     * The memory for entries, their places, and what is compared, in bytes: 16 MiB, or less in a heap that could not
+     * give several times as much in one piece.
+     */
+    public static final int MOST = (int) Math.min(16 << 20, Runtime.getRuntime().maxMemory() / 16);
 
     private static final int PER_ENTRY = Integer.BYTES + Long.BYTES;
 

@@ -28,7 +28,7 @@ public final class HintWriter implements Closeable {
     private final long segmentId;
     private final long segmentLength;
     private final long segmentDigest;
-    private final int version;
+    private final boolean byKeys;
     private final long blockSeed;
     private final KeyFilter filter;
     private final HintSorter sorter = new HintSorter();
@@ -48,9 +48,9 @@ public final class HintWriter implements Closeable {
             long segmentId,
             long segmentLength,
             long segmentDigest,
-            int version,
+            boolean byKeys,
             long expectedKeys) {
-        this.version = version;
+        this.byKeys = byKeys;
         this.directory = directory;
         this.file = file;
         this.storeId = storeId;
@@ -87,7 +87,7 @@ public final class HintWriter implements Closeable {
                 segmentId,
                 segmentLength,
                 segmentDigest,
-                HintFormat.version(byKeys),
+                byKeys,
                 expectedKeys);
     }
 
@@ -155,6 +155,7 @@ public final class HintWriter implements Closeable {
         checksum.putInt(0, HintFormat.checksum(words, 0, words.limit()) ^ ChecksumMask.at(seed, offset));
         file.write(words, offset);
         file.write(checksum, offset + filter.length());
+        int version = HintFormat.version(byKeys, index.isShortened());
         file.write(
                 HintFormat.header(version, storeId, segmentId, segmentLength, segmentDigest, entries, filter.length()),
                 0);
@@ -187,7 +188,8 @@ public final class HintWriter implements Closeable {
 
     /** Whether to end the block. Blocks are longer if keys are long and similar, so that the index stays small. */
     private boolean isLongEnough(int next, int wanted) {
-        return wanted > HintFormat.MAX_PAYLOAD || payload >= BLOCK_TO_SEPARATOR * sorter.separator(next);
+        return wanted > HintFormat.MAX_PAYLOAD
+                || payload >= BLOCK_TO_SEPARATOR * Math.min(sorter.separator(next), HintIndex.MOST_KEY);
     }
 
     private void append(HintCursor entry, int length) {

@@ -1,5 +1,6 @@
 package io.stave.hint;
 
+import java.nio.ByteBuffer;
 import java.util.concurrent.atomic.AtomicReferenceArray;
 import org.jspecify.annotations.Nullable;
 
@@ -9,13 +10,18 @@ import org.jspecify.annotations.Nullable;
  */
 public final class SortedHint implements AutoCloseable {
 
+    private static final ByteBuffer NOTHING = ByteBuffer.allocate(0);
+
     private final Opener opener;
     private final HintIndex index;
 
     /** Reads the blocks; null if the file is opened for each block. */
     private final @Nullable HintReader kept;
 
-    /** The last block read of each run, because a caller that lists keys page by page comes back to it. */
+    /**
+     * The last block read of each run, because a caller that lists keys page by page comes back to it. Long ones are in
+     * {@link LongBlocks}.
+     */
     private final AtomicReferenceArray<@Nullable HintBlock> recent;
 
     /** Opens the hint. */
@@ -75,23 +81,28 @@ public final class SortedHint implements AutoCloseable {
 
     private HintBlock read(int run, int fence) throws BadHintException {
         long from = index.offset(fence);
-        HintBlock known = recent.get(run);
+        int length = (int) (index.offset(fence + 1) - from);
+        boolean isLong = LongBlocks.isLong(length);
+        HintBlock known = isLong ? LongBlocks.get(this, from) : recent.get(run);
         if (known != null && known.offset() == from) {
             return known;
         }
-        int length = (int) (index.offset(fence + 1) - from);
-        HintBlock read = readBlock(from, length);
-        recent.set(run, read);
+        HintBlock read = readBlock(from, length, NOTHING);
+        if (isLong) {
+            LongBlocks.put(this, read);
+        } else {
+            recent.set(run, read);
+        }
         return read;
     }
 
-    private HintBlock readBlock(long from, int length) throws BadHintException {
+    private HintBlock readBlock(long from, int length, ByteBuffer into) throws BadHintException {
         HintReader open = kept;
         if (open != null) {
-            return open.readBlock(from, length);
+            return open.readBlock(from, length, into);
         }
         try (HintReader once = opener.open()) {
-            return once.readBlock(from, length);
+            return once.readBlock(from, length, into);
         }
     }
 
@@ -101,6 +112,7 @@ public final class SortedHint implements AutoCloseable {
         if (kept != null) {
             kept.close();
         }
+        LongBlocks.forget(this);
     }
 
     /**
@@ -114,7 +126,9 @@ public final class SortedHint implements AutoCloseable {
         private final int last;
         private final HintCursor cursor = new HintCursor();
 
-        private HintBlock block = HintBlock.NONE;
+        /** Null for a long one: each walk would hold one, and there may be as many walks as there are long keys. */
+        private @Nullable HintBlock held = HintBlock.NONE;
+
         private boolean descending;
         private int fence;
         private int at;
@@ -135,17 +149,39 @@ public final class SortedHint implements AutoCloseable {
         public @Nullable HintCursor seek(byte[] from, byte @Nullable [] to, boolean newDescending)
                 throws BadHintException {
             descending = newDescending;
-            if (index.compare(last, from) < 0 || (to != null && index.compare(first, to) >= 0)) {
+            if (index.compare(last, from) < 0 || (to != null && index.compare(first, to) > 0)) {
                 return null;
             }
             byte[] bound = descending ? to : from;
-            fence = bound == null ? last - 1 : index.find(first, last - 1, bound);
-            load();
+            fence = bound == null ? last - 1 : find(bound);
+            HintBlock block = load();
             at = bound == null ? block.count() : block.firstFrom(bound);
             if (descending) {
                 at--;
             }
             return entry();
+        }
+
+        /** Returns the fence of the last block whose first key is not larger, or the first. */
+        private int find(byte[] key) throws BadHintException {
+            int high = index.find(first, last - 1, key);
+            if (!index.isUnsure(high, key)) {
+                return high;
+            }
+            int low = index.findSmaller(first, high, key);
+            ByteBuffer block = LongBlocks.takeSpare();
+            while (low < high) {
+                int middle = (low + high + 1) >>> 1;
+                long from = index.offset(middle);
+                int length = (int) (index.offset(middle + 1) - from);
+                if (readBlock(from, length, block).compareKey(0, key) <= 0) {
+                    low = middle;
+                } else {
+                    high = middle - 1;
+                }
+            }
+            LongBlocks.giveSpare(block);
+            return low;
         }
 
         /** Moves on in the same direction; returns and throws as {@link #seek}. */
@@ -155,33 +191,45 @@ public final class SortedHint implements AutoCloseable {
         }
 
         private @Nullable HintCursor entry() throws BadHintException {
+            HintBlock block = block();
             while (at < 0 || at >= block.count()) {
                 int next = descending ? fence - 1 : fence + 1;
                 if (next < first || next >= last) {
                     return null;
                 }
                 fence = next;
-                load();
+                block = load();
                 at = descending ? block.count() - 1 : 0;
             }
-            cursor.set(block.bytes(), block.places()[at]);
-            return cursor;
+            HintCursor shown = held == null ? new HintCursor() : cursor;
+            shown.set(block.bytes(), block.places()[at]);
+            return shown;
+        }
+
+        /** Whether the memory behind what was shown last may be held until the next call. */
+        public boolean holdsBlock() {
+            return held != null;
+        }
+
+        /** The memory behind what was shown last; it is read again if need be. */
+        public byte[] bytes() throws BadHintException {
+            return block().bytes().array();
         }
 
         private void verify() throws BadHintException {
             byte[] before = {};
             for (fence = first; fence < last; fence++) {
-                load();
-                boolean right = index.compare(fence, before) > 0
+                HintBlock block = load();
+                boolean right = (index.compare(fence, before) > 0 || index.isUnsure(fence, before))
                         && block.compareKey(0, before) > 0
-                        && index.compare(fence, key(0)) <= 0;
+                        && index.compare(fence, key(block, 0)) <= 0;
                 for (int i = 1; i < block.count(); i++) {
-                    right &= block.compareKey(i, key(i - 1)) > 0;
+                    right &= block.compareKey(i, key(block, i - 1)) > 0;
                 }
                 if (!right) {
                     throw outOfOrder();
                 }
-                before = key(block.count() - 1);
+                before = key(block, block.count() - 1);
             }
             if (index.compare(last, before) != 0) {
                 throw outOfOrder();
@@ -194,13 +242,19 @@ public final class SortedHint implements AutoCloseable {
             }
         }
 
-        private byte[] key(int i) {
+        private byte[] key(HintBlock block, int i) {
             cursor.set(block.bytes(), block.places()[i]);
             return cursor.key();
         }
 
-        private void load() throws BadHintException {
-            block = read(run, fence);
+        private HintBlock load() throws BadHintException {
+            HintBlock block = read(run, fence);
+            held = block.isLong() ? null : block;
+            return block;
+        }
+
+        private HintBlock block() throws BadHintException {
+            return held == null ? read(run, fence) : held;
         }
     }
 }

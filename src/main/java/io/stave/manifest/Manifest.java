@@ -6,6 +6,7 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The content of a MANIFEST; immutable. Each manifest that is derived from another one has the next generation.
@@ -21,6 +22,7 @@ import java.util.Optional;
  * @param origins the stores whose segments this one has, or has had, because a checkpoint has copied them. Files of any
  *     other store do not belong here
  * @param segments the live segments, by ascending id; recovery ignores and deletes all other segment files
+ * @param kept what is kept for those who follow the changes of the store; null if nobody does
  */
 public record Manifest(
         StoreId storeId,
@@ -30,7 +32,8 @@ public record Manifest(
         long segmentIdCeiling,
         int keydir,
         List<StoreId> origins,
-        List<ListedSegment> segments) {
+        List<ListedSegment> segments,
+        @Nullable KeptChanges kept) {
 
     /** The name of the file that holds the keydir. */
     public static final String KEYDIR_FILE = "KEYDIR";
@@ -78,6 +81,19 @@ public record Manifest(
         segments = List.copyOf(sorted);
     }
 
+    /** Creates the manifest of a store that nobody follows; throws as the other constructor. */
+    public Manifest(
+            StoreId storeId,
+            StoreSecret secret,
+            long generation,
+            long sequenceCeiling,
+            long segmentIdCeiling,
+            int keydir,
+            List<StoreId> origins,
+            List<ListedSegment> segments) {
+        this(storeId, secret, generation, sequenceCeiling, segmentIdCeiling, keydir, origins, segments, null);
+    }
+
     /** Returns the first manifest of a new store: no segments, nothing reserved. */
     public static Manifest first(StoreId storeId, StoreSecret secret) {
         return new Manifest(storeId, secret, 1, 0, 0, NO_KEYDIR, List.of(), List.of());
@@ -85,18 +101,28 @@ public record Manifest(
 
     /** Returns the next manifest, with a higher ceiling of sequences. */
     public Manifest withSequenceCeiling(long ceiling) {
-        return new Manifest(storeId, secret, generation + 1, ceiling, segmentIdCeiling, NO_KEYDIR, origins, segments);
+        return new Manifest(
+                storeId, secret, generation + 1, ceiling, segmentIdCeiling, NO_KEYDIR, origins, segments, kept);
     }
 
     /** Returns the next manifest, with a higher ceiling of segment ids. */
     public Manifest withSegmentIdCeiling(long ceiling) {
-        return new Manifest(storeId, secret, generation + 1, sequenceCeiling, ceiling, NO_KEYDIR, origins, segments);
+        return new Manifest(
+                storeId, secret, generation + 1, sequenceCeiling, ceiling, NO_KEYDIR, origins, segments, kept);
     }
 
     /** Returns the next manifest, with exactly these segments. */
     public Manifest withSegments(List<ListedSegment> newSegments) {
         return new Manifest(
-                storeId, secret, generation + 1, sequenceCeiling, segmentIdCeiling, NO_KEYDIR, origins, newSegments);
+                storeId,
+                secret,
+                generation + 1,
+                sequenceCeiling,
+                segmentIdCeiling,
+                NO_KEYDIR,
+                origins,
+                newSegments,
+                kept);
     }
 
     /** Returns the next manifest, with one more segment, or with another state of one that is listed. */
@@ -115,13 +141,24 @@ public record Manifest(
                         : segment.withForced(lengths.get(segment.id())))
                 .toList();
         return new Manifest(
-                storeId, secret, generation, sequenceCeiling, segmentIdCeiling, NO_KEYDIR, origins, changed);
+                storeId, secret, generation, sequenceCeiling, segmentIdCeiling, NO_KEYDIR, origins, changed, kept);
     }
 
     /** Returns the same list, not the next manifest yet, with the checksum of the file that holds its keydir. */
     public Manifest withKeydir(int checksum) {
         return new Manifest(
-                storeId, secret, generation, sequenceCeiling, segmentIdCeiling, checksum, origins, segments);
+                storeId, secret, generation, sequenceCeiling, segmentIdCeiling, checksum, origins, segments, kept);
+    }
+
+    /** Returns the same list, not the next manifest yet, with what is kept for those who follow the store. */
+    public Manifest withKept(@Nullable KeptChanges nowKept) {
+        return new Manifest(
+                storeId, secret, generation, sequenceCeiling, segmentIdCeiling, keydir, origins, segments, nowKept);
+    }
+
+    /** Returns the next manifest, with the same content. */
+    public Manifest next() {
+        return withSegments(segments);
     }
 
     /** Whether a file with this identity may belong to the store. */

@@ -10,6 +10,7 @@ import java.nio.ByteOrder;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.zip.CRC32C;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The layout of a MANIFEST, and the only class that knows it. A {@link FileHeader} with magic {@code STAVEMAN}, whose
@@ -35,8 +36,9 @@ import java.util.zip.CRC32C;
  * </pre>
  *
  * then the checksum, u32, of the file KEYDIR that belongs to this MANIFEST, 0 if none does, then the CRC32C, u32, of
- * everything before it. State: 1 active, 2 sealed. Flags: 1 damaged. Origin: 0 for the store's own segment, else which
- * of the origins wrote it, from 1.
+ * everything before it. If anything is kept for those who follow the store, it comes behind the origins, in
+ * {@link #KEPT their form}. State: 1 active, 2 sealed. Flags: 1 damaged. Origin: 0 for the store's own segment, else
+ * which of the origins wrote it, from 1.
  */
 final class ManifestFormat {
 
@@ -52,6 +54,15 @@ final class ManifestFormat {
     private static final int SEGMENT_LENGTH = 8 + 1 + 1 + 2 + 4 + 8 + 8 + 8 + 8;
     private static final int KEYDIR_LENGTH = 4;
     private static final int CHECKSUM_LENGTH = 4;
+
+    /**
+     * Marks the first of the entries that hold {@link KeptChanges}, and has the generation beside it. In the next entry
+     * are {@code from} and {@code followed}, then each has a mark: time, sequence.
+     *
+     * <p>Releases that do not know them take them for origins of which no segment is left. They carry them along with
+     * another generation, and so give away that they may have dropped what was to be kept.
+     */
+    private static final long KEPT = FileHeader.magic("STAVEKPT");
 
     private static final int ACTIVE = 1;
     private static final int SEALED = 2;
@@ -91,7 +102,8 @@ final class ManifestFormat {
 
     static ByteBuffer encode(Manifest manifest) {
         List<ListedSegment> segments = manifest.segments();
-        List<StoreId> origins = manifest.origins();
+        List<StoreId> origins = new ArrayList<>(manifest.origins());
+        addKept(manifest, origins);
         if (!possible(segments.size(), origins.size())) {
             throw new IllegalArgumentException(segments.size() + " segments of " + origins.size()
                     + " other stores, and a MANIFEST lists " + MAX_SEGMENTS + " of " + MAX_ORIGINS);
@@ -118,6 +130,40 @@ final class ManifestFormat {
         file.putInt(manifest.keydir());
         file.putInt(checksum(file, file.position()));
         return file.flip();
+    }
+
+    private static void addKept(Manifest manifest, List<StoreId> origins) {
+        KeptChanges kept = manifest.kept();
+        if (kept != null) {
+            origins.add(new StoreId(KEPT, manifest.generation()));
+            origins.add(new StoreId(kept.from(), kept.followed()));
+            kept.marks().forEach(mark -> origins.add(new StoreId(mark.time(), mark.sequence())));
+        }
+    }
+
+    /**
+     * Takes what is kept off the list; null if there is nothing, or an older release has written the MANIFEST since.
+     */
+    private static @Nullable KeptChanges takeKept(List<StoreId> origins, long generation) {
+        for (int i = 0; i < origins.size(); i++) {
+            if (origins.get(i).high() == KEPT) {
+                List<StoreId> entries = origins.subList(i, origins.size());
+                KeptChanges kept = null;
+                if (entries.get(0).low() == generation && entries.size() > 1) {
+                    StoreId first = entries.get(1);
+                    kept = new KeptChanges(
+                            first.high(),
+                            first.low(),
+                            entries.stream()
+                                    .skip(2)
+                                    .map(entry -> new KeptChanges.Mark(entry.high(), entry.low()))
+                                    .toList());
+                }
+                entries.clear();
+                return kept;
+            }
+        }
+        return null;
     }
 
     /**
@@ -161,6 +207,8 @@ final class ManifestFormat {
     }
 
     private static Manifest manifest(ByteBuffer file, String name, List<StoreId> stores, List<ListedSegment> segments) {
+        List<StoreId> others = new ArrayList<>(stores.subList(1, stores.size()));
+        KeptChanges kept = takeKept(others, FileHeader.id(file));
         try {
             return new Manifest(
                     stores.get(0),
@@ -169,8 +217,9 @@ final class ManifestFormat {
                     file.getLong(SEQUENCE_CEILING_OFFSET),
                     file.getLong(ID_CEILING_OFFSET),
                     file.getInt(file.limit() - CHECKSUM_LENGTH - KEYDIR_LENGTH),
-                    stores.subList(1, stores.size()),
-                    segments);
+                    others,
+                    segments,
+                    kept);
         } catch (IllegalArgumentException e) {
             throw impossible(name, BODY_OFFSET, e);
         }

@@ -3,6 +3,8 @@ package io.stave.replica;
 import io.stave.Entry;
 import io.stave.Range;
 import io.stave.Stave;
+import io.stave.replica.form.Answer;
+import io.stave.replica.form.StoredForm;
 import io.stave.service.Command;
 import io.stave.service.Command.Put;
 import io.stave.service.Command.PutNew;
@@ -31,6 +33,12 @@ public record Due(Key key, long timeOfDay, long ofLog) {
 
     /** Such a record stays for so long after the key has expired: the time of day may be set back. */
     private static final long KEPT_MILLIS = TimeUnit.DAYS.toMillis(1);
+
+    /** Behind it are all records. */
+    private static final byte[] BEGINNING = {Key.DUE};
+
+    /** So many are corrected in a second: there may be millions, and others write too. */
+    static final int TOGETHER = 10_000;
 
     /** Smaller differences are left alone. */
     private static final long TOLERANCE_MILLIS = 1_000;
@@ -85,18 +93,41 @@ public record Due(Key key, long timeOfDay, long ofLog) {
                 null);
     }
 
-    /** Reads those that a store has. */
-    static List<Due> read(Stave store) {
-        List<Due> all = new ArrayList<>();
-        try (Range.Cursor<Entry> records = store.prefix(new byte[] {Key.DUE}).entries()) {
-            while (records.hasNext()) {
+    /**
+     * What lets some keys expire at their time of day again.
+     *
+     * @param last behind which record others follow; null if there are none
+     */
+    public record Corrections(List<Transaction> changes, byte @Nullable [] last) {}
+
+    /** {@return where to begin} */
+    public static byte[] beginning() {
+        return BEGINNING.clone();
+    }
+
+    /** Corrects the keys of the records behind one. */
+    static Corrections next(Stave store, byte[] after, Times times) {
+        List<Transaction> changes = new ArrayList<>();
+        try (Range.Cursor<Entry> records = store.prefix(BEGINNING).after(after).entries()) {
+            for (int count = 1; records.hasNext(); count++) {
                 Entry record = records.next();
-                ByteBuffer times = ByteBuffer.wrap(StoredForm.decode(ByteBuffer.wrap(record.value()), record.version())
-                        .bytes());
-                all.add(new Due(Key.ofStored(record.key()).subject(), times.getLong(), times.getLong()));
+                Due due = decode(record);
+                Transaction change = due.follow(Round.read(store, due.key), times);
+                if (change != null) {
+                    changes.add(change);
+                }
+                if (count == TOGETHER) {
+                    return new Corrections(changes, record.key());
+                }
             }
         }
-        return all;
+        return new Corrections(changes, null);
+    }
+
+    private static Due decode(Entry record) {
+        ByteBuffer times = ByteBuffer.wrap(StoredForm.decode(ByteBuffer.wrap(record.value()), record.version())
+                .bytes());
+        return new Due(Key.ofStored(record.key()).subject(), times.getLong(), times.getLong());
     }
 
     /**

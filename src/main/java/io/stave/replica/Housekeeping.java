@@ -31,7 +31,12 @@ public final class Housekeeping implements AutoCloseable {
      * @param seconds from the end of one time to the beginning of the next
      */
     public void repeat(String job, long seconds, Runnable task) {
-        var unused = thread.scheduleWithFixedDelay(new Job(job, task), seconds, seconds, TimeUnit.SECONDS);
+        var unused = thread.scheduleWithFixedDelay(job(job, task), seconds, seconds, TimeUnit.SECONDS);
+    }
+
+    /** The same for another thread: a job that never throws, and says once that it has failed. */
+    public static Runnable job(String name, Runnable task) {
+        return new Job(name, task);
     }
 
     private static final class Job implements Runnable {

@@ -100,7 +100,7 @@ final class Listing {
                 if (!slots.has(Key.ofStored(stored))) {
                     deletes.delete(stored);
                 }
-                if (deletes.count() == CLEARED_TOGETHER || !keys.hasNext()) {
+                if (deletes.count() == CLEARED_TOGETHER || deletes.bytes() > PAGE_BYTES || !keys.hasNext()) {
                     BatchResult unused = store.apply(deletes);
                     deletes = new Batch();
                     pause.run();

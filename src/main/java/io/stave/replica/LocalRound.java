@@ -60,12 +60,17 @@ final class LocalRound extends Round {
 
     @Override
     void committed(BatchResult result) {
-        for (int i = 0; i < writes().size(); i++) {
-            Write write = writes().get(i);
-            if (first == 0) {
-                write.numbered(result.version(i));
+        int stored = 0;
+        for (Write write : writes()) {
+            if (first == 0 && !isReplaced(write)) {
+                write.numbered(result.version(stored++));
             }
             write.value = null; // The answer needs its version alone.
+        }
+        if (first == 0) {
+            writes().stream()
+                    .filter(this::isReplaced)
+                    .forEach(write -> write.numbered(newest(write).version()));
         }
     }
 }

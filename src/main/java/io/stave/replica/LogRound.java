@@ -15,21 +15,31 @@ final class LogRound extends Round {
 
     private long version;
     private int notes;
+    private boolean followed;
 
     LogRound(Stave store, Usage usage) {
         super(store, usage, 0, MOST_READ, MOST_WRITTEN);
     }
 
-    /** Says when the next transaction takes effect, which version all its writes have, and what they are to note. */
-    void at(long time, long number, int noted) {
+    /**
+     * Says when the next transaction takes effect, which version all its writes have, what they are to note for
+     * hand-offs, and whether somebody follows the changes.
+     */
+    void at(long time, long number, int noted, boolean isFollowed) {
         now = time;
         version = number;
         notes = noted;
+        followed = isFollowed;
     }
 
     @Override
     int notes() {
         return notes;
+    }
+
+    @Override
+    boolean isFollowed() {
+        return followed;
     }
 
     /** Whether there is space for it was judged before it came into the log. */
@@ -55,5 +65,6 @@ final class LogRound extends Round {
     @Override
     void committed(BatchResult result) {
         usage.add(writes());
+        writes().forEach(write -> write.value = null); // The answers need their versions alone.
     }
 }

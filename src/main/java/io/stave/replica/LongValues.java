@@ -6,6 +6,7 @@ import io.stave.Range;
 import io.stave.Snapshot;
 import io.stave.Stave;
 import io.stave.WriteOptions;
+import io.stave.replica.form.StoredForm;
 import io.stave.service.Command;
 import io.stave.service.Key;
 import io.stave.service.KeyValueService.Download;

@@ -1,11 +1,15 @@
 package io.stave.replica;
 
 import io.stave.Batch;
+import io.stave.Change;
 import io.stave.Durability;
 import io.stave.Options;
 import io.stave.Stave;
 import io.stave.StaveException;
 import io.stave.StoreListener;
+import io.stave.replica.feed.KeyChange;
+import io.stave.replica.form.Answer;
+import io.stave.replica.form.TransactionForm;
 import io.stave.service.Command.RaiseVersions;
 import io.stave.service.Key;
 import io.stave.service.KeyValueService;
@@ -22,15 +26,17 @@ import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.time.Instant;
 import java.time.InstantSource;
+import java.util.List;
 import java.util.Map;
 import java.util.concurrent.Executor;
+import java.util.function.Function;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
  * A store that holds what the transactions of a {@link Log} have made of it.
  *
- * <p>A server on its own has one whose store is the log itself ({@link LocalLog}).
+ * <p>A server on its own has one whose store is the log itself.
  *
  * <p>In a cluster the log lies elsewhere. How far it is applied is in the store, in the same batch as what the last
  * entry wrote, so that a restart knows exactly where to go on; the log has all that the store may have lost, which is
@@ -49,6 +55,8 @@ public final class Replica extends ReplicaReads implements AutoCloseable {
     private final Supplier<Stave> opener;
     private final Usage usage;
     private final Round.Encoder encoder;
+
+    private final ReplicaChanges changes = new ReplicaChanges(this);
 
     private volatile Stave store;
     private volatile ReplicaState state = ReplicaState.NONE;
@@ -71,6 +79,9 @@ public final class Replica extends ReplicaReads implements AutoCloseable {
     /** The version of the next write where a server goes on with the data of a cluster; else 0. */
     private long version;
 
+    /** By how much the versions of a server are ahead of those of its store. */
+    private volatile long ahead;
+
     private ReplicaState next = ReplicaState.NONE;
 
     /**
@@ -90,8 +101,17 @@ public final class Replica extends ReplicaReads implements AutoCloseable {
      * @param quotas how many bytes of keys and values a namespace may have, where {@link #refusal} is to say so
      */
     public Replica(Path directory, Log log, Executor workers, StoreListener listener, Map<Namespace, Long> quotas) {
+        this(options -> Stave.open(directory, options.listener(listener)), log, workers, quotas);
+    }
+
+    /**
+     * Likewise.
+     *
+     * @param directory opens the store there, now and after it was replaced
+     */
+    public Replica(Function<Options, Stave> directory, Log log, Executor workers, Map<Namespace, Long> quotas) {
         super(log, workers);
-        this.opener = () -> open(directory, listener);
+        this.opener = () -> open(directory);
         this.usage = new Usage(quotas);
         this.encoder = new Round.Encoder(KEPT_FOR_BATCHES);
         this.store = openStore();
@@ -102,22 +122,21 @@ public final class Replica extends ReplicaReads implements AutoCloseable {
      *
      * @param opener opens the store, now and after a failure
      */
-    Replica(Supplier<Stave> opener, Log log, Executor workers, Usage usage) {
+    public Replica(Supplier<Stave> opener, Log log, Executor workers, Map<Namespace, Long> quotas) {
         super(log, workers);
         this.opener = opener;
-        this.usage = usage;
+        this.usage = new Usage(quotas);
         this.encoder = new Round.Encoder();
         this.store = openStore();
     }
 
-    private Stave open(Path directory, StoreListener listener) {
-        Stave opened = Stave.open(
-                directory,
-                Options.defaults().durability(Durability.OS).clock(clock).listener(listener));
+    private Stave open(Function<Options, Stave> directory) {
+        Stave opened =
+                directory.apply(Options.defaults().durability(Durability.OS).clock(clock));
         try {
             ReplicaState found = ReplicaState.of(opened);
             if (found.index() == 0 && opened.stats().keys() > 0) {
-                throw new ServiceException(Reason.DAMAGED, "the store in " + directory + " is no replica's");
+                throw new ServiceException(Reason.DAMAGED, "its store is no replica's");
             }
             state = found;
             return opened;
@@ -134,6 +153,7 @@ public final class Replica extends ReplicaReads implements AutoCloseable {
             opened();
             long inherited = state.index() > 0 ? 0 : ReplicaState.of(opened).inherited();
             version = inherited == 0 ? 0 : inherited + opened.stats().lastVersion() + 1;
+            ahead = inherited;
             if (usage.isLimited()) {
                 usage.count(opened, slots());
             }
@@ -145,13 +165,27 @@ public final class Replica extends ReplicaReads implements AutoCloseable {
     }
 
     @Override
-    Stave store() {
+    public Stave store() {
         return store;
     }
 
     @Override
     public ReplicaState state() {
         return state;
+    }
+
+    /** {@return the changes of its keys, in a cluster} */
+    public ReplicaChanges changes() {
+        return changes;
+    }
+
+    /** {@return the version by which clients know a change of a server's key} */
+    public long version(Change change) {
+        if (ahead == 0) {
+            return change.version();
+        }
+        Value value = change.deleted() ? null : get(Key.ofStored(change.key())); // a cluster may have written it
+        return value == null ? ahead + change.version() : value.version();
     }
 
     /** {@return the index of the last entry that is in the store; 0 if there is none} */
@@ -177,7 +211,7 @@ public final class Replica extends ReplicaReads implements AutoCloseable {
         }
         // Clocks of two leaders differ: what has expired stays so.
         next = next.at(index, Math.max(next.time(), stamped.time()));
-        current.at(next.time(), next.version(), stamped.notes());
+        current.at(next.time(), next.version(), stamped.notes(), next.isFollowed(next.time()));
         Transaction transaction = stamped.transaction();
         if (!next.slots().has(transaction)) {
             return Answer.refused(moved());
@@ -191,7 +225,8 @@ public final class Replica extends ReplicaReads implements AutoCloseable {
                         next.time(),
                         Slots.of(current.get(Slots.KEY)),
                         Value.number(current.get(RaiseVersions.KEY)),
-                        Value.number(current.get(ReplicaState.BEHIND)));
+                        Value.number(current.get(ReplicaState.BEHIND)),
+                        Math.max(next.followed(), expiry(current, transaction)));
             }
             return Answer.of(outcome);
         } catch (ServiceException e) {
@@ -203,11 +238,28 @@ public final class Replica extends ReplicaReads implements AutoCloseable {
     }
 
     /**
-     * Applies a transaction in memory where the store is the log.
+     * Has transactions applied and committed, where the store is the log. Nobody counts for the quotas meanwhile: what
+     * was applied has its part of them already, and is not in the store yet.
+     */
+    public <T> T write(Supplier<T> batch) {
+        synchronized (usage) {
+            return batch.get();
+        }
+    }
+
+    /** When a mark expires that a transaction has put; 0 if it was something else. */
+    private static long expiry(LogRound round, Transaction transaction) {
+        Key key = transaction.commands().get(0).key();
+        Value mark = ReplicaChanges.isMark(key) ? round.get(key) : null;
+        return mark == null ? 0 : mark.expiry();
+    }
+
+    /**
+     * Applies a transaction in memory where the store is the log, within {@link #write}.
      *
      * @param now what time it is, in milliseconds since 1970; the same until the next {@link #commit}
      */
-    Outcome apply(Transaction transaction, long now) {
+    public Outcome apply(Transaction transaction, long now) {
         Round current = round;
         if (current == null) {
             current = new LocalRound(store, usage, now, version);
@@ -217,7 +269,7 @@ public final class Replica extends ReplicaReads implements AutoCloseable {
     }
 
     /** Forgets what was applied in memory, where the store did not take it. */
-    void giveUp() {
+    public void giveUp() {
         if (round != null) {
             round.undo();
             round = null;
@@ -255,6 +307,7 @@ public final class Replica extends ReplicaReads implements AutoCloseable {
         if (done.isEmpty() && !hasIndex) {
             return;
         }
+        List<KeyChange> changed = changes.of(done);
         batches.writeLock().lock();
         try {
             synchronized (usage) {
@@ -274,7 +327,9 @@ public final class Replica extends ReplicaReads implements AutoCloseable {
         if (done.hasChunks()) {
             longValues.expect();
         }
+        long before = state.version();
         state = reached;
+        changes.committed(before, reached.version(), changed);
     }
 
     /**
@@ -282,7 +337,7 @@ public final class Replica extends ReplicaReads implements AutoCloseable {
      *
      * @throws ServiceException with {@link Reason#QUOTA_EXCEEDED}
      */
-    void requireRoom(Key key, long length) {
+    public void requireRoom(Key key, long length) {
         if (usage.isLimited()) {
             usage.requireRoom(key, Round.read(store, key), length);
         }
@@ -310,8 +365,19 @@ public final class Replica extends ReplicaReads implements AutoCloseable {
         return null;
     }
 
+    /**
+     * Begins a draft on the newest data.
+     *
+     * @param now by the clock of the log
+     */
+    public Draft draft(long now) {
+        ReplicaState known = state;
+        return new Draft(store, usage.isLimited() ? usage.copy() : usage, known, Math.max(known.time(), now));
+    }
+
     /** Notices what has expired, where that is counted. To be called once a second, and may take a while. */
     public void recount() {
+        changes.tidy();
         usage.recount(store, slots());
     }
 
@@ -328,7 +394,7 @@ public final class Replica extends ReplicaReads implements AutoCloseable {
     }
 
     /** Opens the store again after it has stopped: only that tells what is on the disk. */
-    void reopen() {
+    public void reopen() {
         round = null;
         try {
             store.close();
@@ -339,7 +405,7 @@ public final class Replica extends ReplicaReads implements AutoCloseable {
     }
 
     /** Begins to write a long value beside the log, as {@link KeyValueService#upload}: where the store is the log. */
-    Upload upload(Key key) {
+    public Upload upload(Key key) {
         return new DirectUpload(key, log, longValues, store, usage);
     }
 

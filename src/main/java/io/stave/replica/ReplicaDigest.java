@@ -3,6 +3,7 @@ package io.stave.replica;
 import io.stave.CorruptionException;
 import io.stave.Entry;
 import io.stave.Snapshot;
+import io.stave.replica.form.StoredForm;
 import io.stave.service.Key;
 import io.stave.service.Slots;
 import java.nio.ByteBuffer;

@@ -7,6 +7,9 @@ import io.stave.Snapshot;
 import io.stave.Stats;
 import io.stave.Stave;
 import io.stave.StoreHealth;
+import io.stave.replica.form.StoredForm;
+import io.stave.service.Command;
+import io.stave.service.HandOff;
 import io.stave.service.Key;
 import io.stave.service.KeyValueService;
 import io.stave.service.KeyValueService.Download;
@@ -73,6 +76,18 @@ abstract class ReplicaReads {
         return state().time();
     }
 
+    /**
+     * {@return what is to be done for a node that takes a write alone, with how far it knows the log} If another shard
+     * has got the key, the node may have missed all that came since: as that one's log has a time of its own, all
+     * counts as unknown.
+     */
+    public HandOff handOff(Command write, long taken) {
+        ReplicaState known = state();
+        return slots().has(write.key())
+                ? new HandOff(write, taken, known.time(), known.version())
+                : new HandOff(write, taken, known.time() - HandOff.REMEMBERED_MILLIS / 2, 0);
+    }
+
     static ServiceException moved() {
         return new ServiceException(Reason.MOVED, "another shard has these keys by now; nothing was done");
     }
@@ -82,6 +97,11 @@ abstract class ReplicaReads {
         if (!isHere) {
             throw moved();
         }
+    }
+
+    /** Refuses to answer if it has other slots. */
+    void requireSlots(Slots wanted) {
+        require(slots().equals(wanted));
     }
 
     private <T extends @Nullable Object> T read(Supplier<T> read) {
@@ -114,17 +134,16 @@ abstract class ReplicaReads {
         });
     }
 
-    /** {@return what lets keys expire at their time of day again, if it is so late in the log} */
-    public List<Transaction> follow(long ofLog) {
+    /**
+     * {@return what lets the next keys expire at their time of day again, if it is so late in the log}
+     *
+     * @param after {@link Due#beginning}, or what {@link Due.Corrections#last} was before
+     */
+    public Due.Corrections correct(long ofLog, byte[] after) {
         return read(() -> {
-            List<Transaction> all = new ArrayList<>();
-            for (Due due : Due.read(store())) {
-                Transaction next = due.follow(Round.read(store(), due.key()), state().times(ofLog));
-                if (next != null && slots().has(due.key())) {
-                    all.add(next);
-                }
-            }
-            return all;
+            Due.Corrections next = Due.next(store(), after, state().times(ofLog));
+            return new Due.Corrections(
+                    next.changes().stream().filter(slots()::has).toList(), next.last());
         });
     }
 

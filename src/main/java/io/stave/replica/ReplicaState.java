@@ -8,6 +8,8 @@ import io.stave.Options;
 import io.stave.Range;
 import io.stave.Stave;
 import io.stave.WriteOptions;
+import io.stave.replica.form.Answer;
+import io.stave.replica.form.StoredForm;
 import io.stave.service.Command;
 import io.stave.service.Command.RaiseVersions;
 import io.stave.service.Key;
@@ -32,8 +34,9 @@ import java.time.InstantSource;
  * @param slots whose keys the replica has
  * @param epoch how often the cluster had gone on without lost nodes when it gave the last version that is here
  * @param behind by how many milliseconds the time of the log is behind the time of day, as the nodes have agreed
+ * @param followed until when deletes are noted for those who follow the changes, by the time of the log
  */
-public record ReplicaState(long index, long time, Slots slots, long epoch, long behind) {
+public record ReplicaState(long index, long time, Slots slots, long epoch, long behind, long followed) {
 
     /** How far the log is applied: form (1), index of the last entry (8), its time (8). */
     static final Key APPLIED = Key.ofService(Key.SERVICE, "applied".getBytes(StandardCharsets.US_ASCII));
@@ -47,14 +50,14 @@ public record ReplicaState(long index, long time, Slots slots, long epoch, long 
     /** So many versions a cluster may have given that are not here: since a backup, or on nodes that were lost. */
     private static final long MOST_UNKNOWN = 1L << 40;
 
-    static final ReplicaState NONE = new ReplicaState(0, 0, Slots.ALL, 0, 0);
+    static final ReplicaState NONE = new ReplicaState(0, 0, Slots.ALL, 0, 0, 0);
 
     /**
      * Reads it; its index is 0 if the store is no replica's.
      *
      * @throws ServiceException if a later release has written it
      */
-    static ReplicaState of(Stave store) {
+    public static ReplicaState of(Stave store) {
         byte[] applied = store.get(APPLIED.stored());
         if (applied == null) {
             return NONE;
@@ -68,13 +71,15 @@ public record ReplicaState(long index, long time, Slots slots, long epoch, long 
                 fields.getLong(1 + Long.BYTES),
                 Slots.of(Round.read(store, Slots.KEY)),
                 Value.number(Round.read(store, RaiseVersions.KEY)),
-                Value.number(Round.read(store, BEHIND)));
+                Value.number(Round.read(store, BEHIND)),
+                ReplicaChanges.markedUntil(store));
     }
 
     static boolean isChangedBy(Command command) {
         return command instanceof Command.Divide
                 || command instanceof RaiseVersions
-                || command.key().equals(BEHIND);
+                || command.key().equals(BEHIND)
+                || ReplicaChanges.isMark(command.key());
     }
 
     /** The record {@link #APPLIED}. */
@@ -88,7 +93,12 @@ public record ReplicaState(long index, long time, Slots slots, long epoch, long 
 
     /** The same behind another entry. */
     ReplicaState at(long next, long now) {
-        return new ReplicaState(next, now, slots, epoch, behind);
+        return new ReplicaState(next, now, slots, epoch, behind, followed);
+    }
+
+    /** {@return whether deletes are noted, if it is so late in the log} */
+    boolean isFollowed(long ofLog) {
+        return ofLog < followed;
     }
 
     /** {@return how the log has times that somebody gives, if it is so late there} */
@@ -108,6 +118,11 @@ public record ReplicaState(long index, long time, Slots slots, long epoch, long 
 
     /** {@return the highest version that the entries up to the last one have} */
     public long version() {
+        return version(epoch, index);
+    }
+
+    /** {@return the same of a log whose cluster has gone on so often without lost nodes} */
+    public static long version(long epoch, long index) {
         return epoch * MOST_UNKNOWN + index;
     }
 
@@ -134,6 +149,7 @@ public record ReplicaState(long index, long time, Slots slots, long epoch, long 
                 for (Key record : nodes) {
                     long unused = store.delete(record.stored());
                 }
+                ReplicaChanges.forget(store);
                 long unused = store.delete(RaiseVersions.KEY.stored()); // The new log begins with the version.
                 return inherited + store.stats().lastVersion(); // A server on its own may have gone on with it.
             }
@@ -156,34 +172,41 @@ public record ReplicaState(long index, long time, Slots slots, long epoch, long 
         InstantSource then = InstantSource.fixed(Instant.ofEpochMilli(offspring.time()));
         try (Stave store = Stave.open(
                 directory, Options.defaults().durability(Durability.OS).clock(then))) {
-            Batch changes = new Batch();
-            // What has changed since is another group's: all copies have to begin alike, whenever they were made.
-            try (Range.Cursor<Entry> records =
-                    store.prefix(new byte[] {Key.IDEMPOTENCY}).entries()) {
-                while (records.hasNext()) {
-                    Entry record = records.next();
-                    if (StoredForm.decode(ByteBuffer.wrap(record.value()), record.version())
-                                    .version()
-                            > offspring.index()) {
-                        changes.delete(record.key());
-                    }
-                }
-            }
-            try (Range.Cursor<byte[]> records =
-                    store.prefix(new byte[] {Key.SERVICE}).keys()) {
-                while (records.hasNext()) {
-                    changes.delete(records.next());
-                }
-            }
-            Value slots = Value.of(offspring.slots().encode(), null, offspring.time(), Value.NEVER, 0);
-            ByteBuffer encoded = ByteBuffer.allocate(StoredForm.MAX_OVERHEAD + slots.bytes().length);
-            StoredForm.encode(slots, offspring.index(), encoded);
-            changes.put(ByteBuffer.wrap(Slots.KEY.stored()), encoded.flip(), WriteOptions.defaults());
-            changes.put(
-                    APPLIED.stored(),
-                    NONE.at(offspring.index(), offspring.time()).applied());
-            BatchResult unused = store.apply(changes);
-            store.sync();
+            inherit(store, offspring);
         }
+    }
+
+    /** Likewise, where the clock of the store says when the group was made. */
+    public static void inherit(Stave store, Offspring offspring) {
+        Batch changes = new Batch();
+        // What has changed since is another group's: all copies have to begin alike, whenever they were made.
+        try (Range.Cursor<Entry> records =
+                store.prefix(new byte[] {Key.IDEMPOTENCY}).entries()) {
+            while (records.hasNext()) {
+                Entry record = records.next();
+                if (StoredForm.decode(ByteBuffer.wrap(record.value()), record.version())
+                                .version()
+                        > offspring.index()) {
+                    changes.delete(record.key());
+                }
+            }
+        }
+        try (Range.Cursor<Entry> records =
+                store.prefix(new byte[] {Key.SERVICE}).entries()) {
+            while (records.hasNext()) {
+                Entry record = records.next();
+                if (!ReplicaChanges.isMark(record, offspring.index())) { // Its changes are followed as before.
+                    changes.delete(record.key());
+                }
+            }
+        }
+        Value slots = Value.of(offspring.slots().encode(), null, offspring.time(), Value.NEVER, 0);
+        ByteBuffer encoded = ByteBuffer.allocate(StoredForm.MAX_OVERHEAD + slots.bytes().length);
+        StoredForm.encode(slots, offspring.index(), encoded);
+        changes.put(ByteBuffer.wrap(Slots.KEY.stored()), encoded.flip(), WriteOptions.defaults());
+        changes.put(
+                APPLIED.stored(), NONE.at(offspring.index(), offspring.time()).applied());
+        BatchResult unused = store.apply(changes);
+        store.sync();
     }
 }

@@ -4,8 +4,11 @@ import io.stave.Batch;
 import io.stave.BatchResult;
 import io.stave.Stave;
 import io.stave.WriteOptions;
+import io.stave.replica.form.StoredForm;
+import io.stave.replica.form.TransactionForm;
 import io.stave.service.Command;
 import io.stave.service.HandOff;
+import io.stave.service.HashCommand;
 import io.stave.service.Key;
 import io.stave.service.Result;
 import io.stave.service.ServiceException;
@@ -99,6 +102,11 @@ abstract class Round extends State {
         return 0;
     }
 
+    /** Whether deletes, and what expires, are noted for those who follow the changes of a log. */
+    boolean isFollowed() {
+        return false;
+    }
+
     /**
      * Applies a transaction. One that is refused or fails leaves nothing behind.
      *
@@ -158,6 +166,9 @@ abstract class Round extends State {
     private Result apply(Command command, Transaction transaction) {
         conditional = command.isConditional() || !transaction.requirements().isEmpty();
         Result result = command.apply(this);
+        if (command instanceof HashCommand && transaction.idempotency() == null && result.write() != null) {
+            result.write().replaceable = true; // Redis clients hear no versions, and many may change one hash at once.
+        }
         read += result.value() == null ? 0 : result.value().bytes().length;
         return result;
     }
@@ -167,7 +178,7 @@ abstract class Round extends State {
         undo(0);
     }
 
-    private void undo(int size) {
+    void undo(int size) {
         if (writes.size() > size) {
             List<Write> undone = writes.subList(size, writes.size());
             giveBack(undone);
@@ -178,7 +189,7 @@ abstract class Round extends State {
     }
 
     /** How many bytes a batch with all writes has at most, and with those of transactions that were undone. */
-    long bytes() {
+    public long bytes() {
         return bytes;
     }
 
@@ -201,10 +212,23 @@ abstract class Round extends State {
         return hasChunks;
     }
 
+    /** Whether the store does not get a write, but a later one of the same key. */
+    boolean isReplaced(Write write) {
+        return write.replaceable && newest(write) != write;
+    }
+
+    /** The last write of the same key. */
+    Write newest(Write write) {
+        return latest.getOrDefault(write.key, write);
+    }
+
     /** All writes, as the store takes them. */
     Batch batch(Encoder encoder) {
         Batch batch = encoder.batch.clear();
         for (Write write : writes) {
+            if (isReplaced(write)) {
+                continue;
+            }
             if (write.value == null) {
                 batch.delete(write.key.stored());
             } else if (write.key.isPlain()) {
@@ -234,8 +258,14 @@ abstract class Round extends State {
     @Nullable
     public Value get(Key key) {
         Write write = latest.get(key);
-        Value value = write != null ? write.value : read(store, key);
+        Value value = write != null ? write.value : stored(key);
         return value == null || value.hasExpired(now) ? null : value;
+    }
+
+    /** What the store has for a key that no transaction of this round has written, expired or not. */
+    @Nullable
+    Value stored(Key key) {
+        return read(store, key);
     }
 
     static @Nullable Value read(Stave store, Key key) {
@@ -258,7 +288,7 @@ abstract class Round extends State {
         }
         Write write = add(new Write(key, value));
         if (value.expiry() != Value.NEVER || value.written() != now) {
-            noteNow(key);
+            noteNow(key, isFollowed());
         }
         return write;
     }
@@ -266,31 +296,35 @@ abstract class Round extends State {
     @Override
     public Write delete(Key key) {
         Write write = add(new Write(key, null));
-        noteNow(key);
+        noteNow(key, isFollowed());
         return write;
     }
 
     @Override
     public void missed(Key key) {
-        noteNow(key);
+        noteNow(key, false);
     }
 
-    private void noteNow(Key key) {
-        if ((notes() & TransactionForm.NOTES_TIMES) != 0 && !key.isOfService()) {
+    private void noteNow(Key key, boolean always) {
+        if ((always || (notes() & TransactionForm.NOTES_TIMES) != 0) && !key.isOfService()) {
             Write unused = noteWrite(key, now);
         }
     }
 
     @Override
     public Write noteWrite(Key key, long time) {
-        return add(new Write(key.lastWrite(), Value.of(NOTHING, null, time, time + HandOff.REMEMBERED_MILLIS, 0)));
+        byte[] says = isFollowed() ? StoredChanges.absentFrom(get(key)) : NOTHING;
+        long from = isFollowed() ? Math.max(time, now) : time;
+        return add(new Write(key.lastWrite(), Value.of(says, null, time, from + HandOff.REMEMBERED_MILLIS, 0)));
     }
 
     @Override
-    public long lastWrite(Key key) {
-        Value value = get(key);
-        Value noted = get(key.lastWrite());
-        return Math.max(value == null ? 0 : value.written(), noted == null ? 0 : noted.written());
+    public long lastWrite(Key key, long behind) {
+        return Math.max(written(get(key), behind), written(get(key.lastWrite()), behind));
+    }
+
+    private static long written(@Nullable Value value, long behind) {
+        return value == null || value.version() <= behind ? 0 : value.written();
     }
 
     /** How many bytes the store gets of a value at most. */

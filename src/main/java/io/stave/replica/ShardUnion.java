@@ -7,6 +7,7 @@ import io.stave.MergePolicy;
 import io.stave.Options;
 import io.stave.Snapshot;
 import io.stave.Stave;
+import io.stave.replica.form.StoredForm;
 import io.stave.service.Key;
 import io.stave.service.Value;
 import java.nio.ByteBuffer;
@@ -85,7 +86,7 @@ public final class ShardUnion {
      * Has the keys of a replica expire by the time of day, and not by that of its log. For the restored backup of a
      * cluster with which a server on its own begins. If it is ended in between, it is to be called again.
      */
-    static void setToTimeOfDay(Path replica) {
+    public static void setToTimeOfDay(Path replica) {
         try (Stave store = Stave.open(replica, options())) {
             ReplicaState state = ReplicaState.of(store);
             byte[] begun = store.get(BEGUN.stored());

@@ -4,6 +4,7 @@ import io.stave.Entry;
 import io.stave.Range;
 import io.stave.Snapshot;
 import io.stave.Stave;
+import io.stave.replica.form.StoredForm;
 import io.stave.service.Command;
 import io.stave.service.Key;
 import io.stave.service.Namespace;

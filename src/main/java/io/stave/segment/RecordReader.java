@@ -130,6 +130,28 @@ public final class RecordReader {
         }
     }
 
+    /** Verifies the record at {@code offset}, whatever its key, and returns a copy of it. Throws as {@link #value}. */
+    public RecordCursor copy(Segment segment, int offset, int length) {
+        try {
+            ByteBuffer bytes = segment.bytes();
+            checkInside(segment, bytes, offset, length);
+            byte[] copy = new byte[length];
+            bytes.get(offset, copy);
+            ByteBuffer record = ByteBuffer.wrap(copy).order(ByteOrder.LITTLE_ENDIAN);
+            int expected = RecordFormat.storedChecksum(record, 0);
+            int actual = RecordFormat.checksum(crc, record, 0, length)
+                    ^ RecordFormat.mask(segment.storeId(), segment.id(), offset);
+            if (expected != actual) {
+                throw damaged(segment, offset, "checksum " + hex(expected), "checksum " + hex(actual));
+            }
+            RecordCursor cursor = new RecordCursor();
+            cursor.set(record, 0, offset, length);
+            return cursor;
+        } catch (InternalError e) {
+            throw unreadable(segment, offset, length, e);
+        }
+    }
+
     /**
      * Whether the record at {@code offset} has this sequence. If the header says so, it is believed without a checksum,
      * because damage does not produce the right sequence by chance. If it says otherwise, the record must verify.

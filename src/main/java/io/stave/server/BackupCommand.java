@@ -89,8 +89,12 @@ public final class BackupCommand {
             return false;
         }
 
+        /** Refuses a target before anything is done there. */
+        void check(String address) throws IOException {}
+
         @Override
         public final Integer call() throws IOException {
+            check(Typed.target("TARGET", target));
             try (Progress progress = new Progress(terminal);
                     Repository repository = Repository.open(Typed.target("TARGET", target), creates())) {
                 run(repository, progress);
@@ -139,6 +143,12 @@ public final class BackupCommand {
         @Override
         boolean creates() {
             return true;
+        }
+
+        @Override
+        void check(String target) throws IOException {
+            DataDirectory.checkBackups(data, target)
+                    .ifPresent(warning -> terminal.err().println("stave: " + warning));
         }
 
         @Override

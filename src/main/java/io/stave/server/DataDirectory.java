@@ -11,6 +11,7 @@ import java.nio.file.DirectoryNotEmptyException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Optional;
 import java.util.stream.Stream;
 
 /** The directory of a server, before that starts in it. */
@@ -56,6 +57,41 @@ final class DataDirectory {
             var unused = PrivateDirectory.create(data.resolve(name));
         }
         return isNew;
+    }
+
+    /**
+     * Looks whether the backups of a server would lie in its own directory.
+     *
+     * @param target where they go
+     * @return what to warn of; empty if they lie elsewhere
+     * @throws CommandException if none would ever be complete there
+     */
+    static Optional<String> checkBackups(Path data, String target) throws IOException {
+        if (target.isBlank() || target.contains("://")) {
+            return Optional.empty();
+        }
+        Path own = real(data);
+        Path backups = real(Path.of(target));
+        String named = "the backups in " + target;
+        if (backups.equals(own) || backups.startsWith(own.resolve(PRIVATE.get(1)))) {
+            throw new CommandException(
+                    ExitCode.USAGE,
+                    named + " would lie among the server's own files, in " + data
+                            + ": name another directory, best on another disk");
+        }
+        return backups.startsWith(own)
+                ? Optional.of(named + " are lost if the directory of the server is, in which they lie: name another"
+                        + " one, best on another disk")
+                : Optional.empty();
+    }
+
+    /** Follows links, also if the directory itself is not there yet. */
+    private static Path real(Path directory) throws IOException {
+        Path whole = directory.toAbsolutePath().normalize();
+        Path parent = whole.getParent();
+        return Files.exists(whole) || parent == null
+                ? whole.toRealPath()
+                : real(parent).resolve(whole.getFileName());
     }
 
     private static boolean isEmpty(Path directory) throws IOException {

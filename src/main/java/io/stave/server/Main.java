@@ -27,6 +27,7 @@ public final class Main {
         commands.put("token", TokenCommand.class);
         commands.put("cluster", ClusterCommand.class);
         commands.put("backup", BackupCommand.class);
+        commands.put("follow", FollowCommand.class);
         if (arguments.length > 0 && arguments[0].equals("import") && RedisImportCommand.isMeant(arguments)) {
             commands.put("import", RedisImportCommand.class);
         }

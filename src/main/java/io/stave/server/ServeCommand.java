@@ -245,6 +245,9 @@ public final class ServeCommand implements Callable<Integer> {
         Settings settings;
         try {
             backups = backups();
+            if (backups != null) {
+                DataDirectory.checkBackups(data, backups.target()).ifPresent(this::warn);
+            }
             settings = settings();
         } catch (CommandException e) {
             throw surroundings.placed(e);
@@ -271,6 +274,10 @@ public final class ServeCommand implements Callable<Integer> {
             server.startBackups(backups);
         }
         return server;
+    }
+
+    private void warn(String text) {
+        terminal.err().println("stave: " + text);
     }
 
     /** Has the options that were not typed take what the environment and the file say. */

@@ -4,6 +4,7 @@ import io.stave.service.Result.Status;
 import io.stave.service.ServiceException.Reason;
 import io.stave.service.State.Write;
 import io.stave.service.Value.Chunks;
+import io.stave.service.Value.Type;
 import java.math.BigDecimal;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
@@ -31,7 +32,8 @@ public sealed interface Command
                 Command.DropChunks,
                 Command.Divide,
                 Command.RaiseVersions,
-                HandOff {
+                HandOff,
+                HashCommand {
 
     /** An expiry to give to a put that keeps the one that the key has. */
     long KEEP_EXPIRY = -1;
@@ -53,6 +55,15 @@ public sealed interface Command
 
     /** {@return the same with its times as {@link Times} has them; the state that it is applied to knows no others} */
     default Command at(Times times) {
+        return this;
+    }
+
+    /**
+     * {@return the same for nodes that know strings alone, and so have nothing else}
+     *
+     * @throws ServiceException if there is no such command
+     */
+    default Command ofStrings() {
         return this;
     }
 
@@ -94,6 +105,7 @@ public sealed interface Command
      * @param contentType what the value is, or null
      * @param expiry in milliseconds since 1970, {@link #in} some time, {@link Value#NEVER} or {@link #KEEP_EXPIRY}
      * @param previous whether the result has the value that was there, also if the condition did not hold
+     * @param type of the value, whose bytes have to be in the form of that
      */
     record Put(
             Key key,
@@ -102,12 +114,30 @@ public sealed interface Command
             @Nullable String contentType,
             long expiry,
             Condition condition,
-            boolean previous)
+            boolean previous,
+            Type type)
             implements Command {
 
         /** Sets a value, whatever was there. */
         public Put(Key key, byte[] value) {
             this(key, value, null, null, Value.NEVER, Condition.NONE, false);
+        }
+
+        /** Sets a hash, whatever was there. */
+        public Put(Key key, Hash hash, long expiry) {
+            this(key, hash.bytes(), null, null, expiry, Condition.NONE, false, Type.HASH);
+        }
+
+        /** Sets a string. */
+        public Put(
+                Key key,
+                byte[] value,
+                @Nullable Chunks chunks,
+                @Nullable String contentType,
+                long expiry,
+                Condition condition,
+                boolean previous) {
+            this(key, value, chunks, contentType, expiry, condition, previous, Type.STRING);
         }
 
         /** Sets a value of at most {@link Value#CHUNK_LENGTH} bytes. */
@@ -139,10 +169,14 @@ public sealed interface Command
             if (until != Value.NEVER && until <= state.now()) {
                 return Result.done(previous ? found : null, until, state.delete(key));
             }
-            Value next = chunks == null
-                    ? Value.of(value, contentType, state.now(), until, 0)
-                    : Value.of(chunks, contentType, state.now(), until, 0);
-            return Result.done(previous ? found : null, until, state.put(key, next));
+            return Result.done(previous ? found : null, until, state.put(key, value(state.now(), until)));
+        }
+
+        /** {@return the value that is set} */
+        Value value(long written, long until) {
+            return chunks == null
+                    ? Value.of(type, value, contentType, written, until, 0)
+                    : Value.of(chunks, contentType, written, until, 0);
         }
 
         @Override
@@ -152,12 +186,20 @@ public sealed interface Command
 
         @Override
         public Put at(Times times) {
-            return new Put(key, value, chunks, contentType, times.of(expiry), condition, previous);
+            return new Put(key, value, chunks, contentType, times.of(expiry), condition, previous, type);
+        }
+
+        @Override
+        public Put ofStrings() {
+            if (type != Type.STRING) {
+                throw HashCommand.refusal();
+            }
+            return new Put(key, value, chunks, contentType, expiry, condition.ofStrings(), previous);
         }
 
         @Override
         public boolean isConditional() {
-            return condition != Condition.NONE;
+            return condition.isAboutWrites();
         }
 
         @Override
@@ -245,6 +287,11 @@ public sealed interface Command
                     ? Result.done(found, 0, state.delete(key))
                     : Result.of(Status.NOT_DONE, found);
         }
+
+        @Override
+        public Delete ofStrings() {
+            return new Delete(key, condition.ofStrings(), previous);
+        }
     }
 
     /**
@@ -262,7 +309,9 @@ public sealed interface Command
             IS_LATER,
             IS_EARLIER,
             /** It has one, which is later than the new one. */
-            HAS_LATER
+            HAS_LATER,
+            /** The key has a string. */
+            IS_STRING
         }
 
         @Override
@@ -271,7 +320,7 @@ public sealed interface Command
             if (found == null) {
                 return Result.of(Status.ABSENT);
             }
-            if (!applies(found.expiry()) || expiry == Value.NEVER && found.expiry() == Value.NEVER) {
+            if (!applies(found) || expiry == Value.NEVER && found.expiry() == Value.NEVER) {
                 return Result.of(Status.NOT_DONE, found);
             }
             Write write = expiry != Value.NEVER && expiry <= state.now()
@@ -290,7 +339,13 @@ public sealed interface Command
             return new SetExpiry(key, times.of(expiry), when);
         }
 
-        private boolean applies(long current) {
+        @Override
+        public SetExpiry ofStrings() {
+            return when == When.IS_STRING ? new SetExpiry(key, expiry, When.ALWAYS) : this;
+        }
+
+        private boolean applies(Value found) {
+            long current = found.expiry();
             return switch (when) {
                 case ALWAYS -> true;
                 case HAS_NONE -> current == Value.NEVER;
@@ -298,6 +353,7 @@ public sealed interface Command
                 case IS_LATER -> current != Value.NEVER && expiry > current;
                 case IS_EARLIER -> current == Value.NEVER || expiry < current;
                 case HAS_LATER -> current != Value.NEVER && expiry < current;
+                case IS_STRING -> found.type() == Type.STRING;
             };
         }
     }
@@ -307,6 +363,9 @@ public sealed interface Command
         @Override
         public Result apply(State state) {
             Value found = state.get(key);
+            if (isOther(found)) {
+                return Result.of(Status.WRONG_TYPE);
+            }
             long sum = 0;
             if (found != null) {
                 Long number = Numbers.parseLong(found.bytes());
@@ -317,7 +376,7 @@ public sealed interface Command
             }
             long before = sum;
             sum += by;
-            if (((before ^ sum) & (by ^ sum)) < 0) {
+            if (Numbers.isOverflow(before, by, sum)) {
                 return Result.of(Status.OVERFLOW);
             }
             byte[] digits = Long.toString(sum).getBytes(StandardCharsets.US_ASCII);
@@ -330,6 +389,9 @@ public sealed interface Command
         @Override
         public Result apply(State state) {
             Value found = state.get(key);
+            if (isOther(found)) {
+                return Result.of(Status.WRONG_TYPE);
+            }
             BigDecimal number = found == null ? BigDecimal.ZERO : Numbers.parseDecimal(found.bytes());
             if (number == null || found != null && found.isLong()) {
                 return Result.of(Status.NOT_A_NUMBER);
@@ -344,6 +406,9 @@ public sealed interface Command
         @Override
         public Result apply(State state) {
             Value found = state.get(key);
+            if (isOther(found)) {
+                return Result.of(Status.WRONG_TYPE);
+            }
             long length = (found == null ? 0 : found.length()) + suffix.length;
             if (length > Value.CHUNK_LENGTH) {
                 return Result.of(Status.TOO_LONG);
@@ -364,6 +429,9 @@ public sealed interface Command
         @Override
         public Result apply(State state) {
             Value found = state.get(key);
+            if (isOther(found)) {
+                return Result.of(Status.WRONG_TYPE);
+            }
             long before = found == null ? 0 : found.length();
             if (part.length == 0) {
                 return Result.done(null, before);
@@ -514,6 +582,11 @@ public sealed interface Command
             byte[] number = ByteBuffer.allocate(Long.BYTES).putLong(epoch).array();
             return Result.done(null, 0, state.put(key(), Value.of(number, null, state.now(), Value.NEVER, 0)));
         }
+    }
+
+    /** Whether a key has something that is no string. */
+    private static boolean isOther(@Nullable Value found) {
+        return found != null && found.type() != Type.STRING;
     }
 
     private static Value changed(@Nullable Value found, byte[] bytes, State state) {

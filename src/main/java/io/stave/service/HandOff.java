@@ -14,9 +14,13 @@ import org.jspecify.annotations.Nullable;
  * @param write a put or delete that {@link #fits}
  * @param taken when the node took it, by the time of the log: that of the day may be set, and a node that is cut off
  *     goes on with the log's
- * @param since when the node had last heard of the cluster, likewise
+ * @param since up to when the node knew what was written in the key's shard, by the time of that one's log
+ * @param known the highest version that it knew there: the time of a log may stand still, and what comes next has the
+ *     same
+ * @param sure whether {@code taken} can be compared with the times of the log; if not, all counts as later that the
+ *     node did not know of
  */
-public record HandOff(Command write, long taken, long since) implements Command {
+public record HandOff(Command write, long taken, long since, long known, boolean sure) implements Command {
 
     /** For so long the cluster remembers when keys were deleted. */
     public static final long REMEMBERED_MILLIS = TimeUnit.DAYS.toMillis(1);
@@ -44,6 +48,10 @@ public record HandOff(Command write, long taken, long since) implements Command 
         }
     }
 
+    public HandOff(Command write, long taken, long since, long known) {
+        this(write, taken, since, known, true);
+    }
+
     /** {@return whether a transaction is one write that depends on nothing, and can be done later} */
     public static boolean fits(Transaction transaction) {
         if (transaction.idempotency() != null
@@ -65,8 +73,7 @@ public record HandOff(Command write, long taken, long since) implements Command 
 
     /** {@return what the key has if this is its last write, at a time in milliseconds since 1970} */
     public @Nullable Value value(long now) {
-        Value value =
-                write instanceof Put put ? Value.of(put.value(), put.contentType(), taken, put.expiry(), 0) : null;
+        Value value = write instanceof Put put ? put.value(taken, put.expiry()) : null;
         return value == null || value.hasExpired(now) ? null : value;
     }
 
@@ -77,7 +84,12 @@ public record HandOff(Command write, long taken, long since) implements Command 
 
     @Override
     public HandOff at(Times times) {
-        return new HandOff(write.at(times), taken, since);
+        return new HandOff(write.at(times), taken, since, known, sure);
+    }
+
+    @Override
+    public HandOff ofStrings() {
+        return new HandOff(write.ofStrings(), taken, since, known, sure);
     }
 
     @Override
@@ -94,7 +106,7 @@ public record HandOff(Command write, long taken, long since) implements Command 
             return Result.notDone(refusal.ordinal());
         }
         if (write instanceof Put put) { // and if that has expired by now, nobody sees it
-            Write unused = state.put(key(), Value.of(put.value(), put.contentType(), time, put.expiry(), 0));
+            Write unused = state.put(key(), put.value(time, put.expiry()));
         } else if (state.has(key())) {
             Write unused = state.delete(key());
         }
@@ -102,14 +114,15 @@ public record HandOff(Command write, long taken, long since) implements Command 
     }
 
     private @Nullable Refusal refusal(long time, State state) {
-        if (time <= state.now() - REMEMBERED_MILLIS) {
+        if ((sure ? time : since) <= state.now() - REMEMBERED_MILLIS) {
             return Refusal.LATE;
         }
-        if (time <= state.lastWrite(key())) {
+        long last = state.lastWrite(key(), known);
+        if (last > 0 && (!sure || time <= last)) {
             return Refusal.OLDER;
         }
         Value found = state.get(key());
-        return found != null && found.isConditional() && found.written() > since ? Refusal.CONDITIONAL : null;
+        return found != null && found.isConditional() && found.version() > known ? Refusal.CONDITIONAL : null;
     }
 
     @Override

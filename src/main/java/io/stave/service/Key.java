@@ -1,7 +1,7 @@
 package io.stave.service;
 
 import io.stave.replica.Due;
-import io.stave.replica.StoredForm;
+import io.stave.replica.form.StoredForm;
 import io.stave.service.ServiceException.Reason;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
@@ -108,6 +108,11 @@ public final class Key implements Comparable<Key> {
     /** The record that says when this key was written or deleted last, where its value does not. */
     public Key lastWrite() {
         return ofService(LAST_WRITE, stored);
+    }
+
+    /** What the keys of {@link #lastWrite} begin with for all keys that begin with some bytes in the store. */
+    public static byte[] lastWrites(byte[] prefix) {
+        return ofService(LAST_WRITE, prefix).stored();
     }
 
     /** The record that says at what time of day this key expires, see {@link Due}. */

@@ -5,8 +5,13 @@ import io.stave.CheckpointReport;
 import io.stave.Stats;
 import io.stave.StoreHealth;
 import io.stave.service.Transaction.Outcome;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.BiConsumer;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -46,6 +51,57 @@ public interface KeyValueService extends AutoCloseable {
         return execute(transaction, consistency);
     }
 
+    /**
+     * Carries out commands that have nothing to do with each other, wherever their keys lie. The outcome has a result
+     * for each; if the future fails, some of them may have taken effect.
+     */
+    default CompletableFuture<Outcome> executeEach(List<Command> commands, Consistency consistency) {
+        Map<Integer, List<Integer>> places = new LinkedHashMap<>();
+        for (int i = 0; i < commands.size(); i++) {
+            places.computeIfAbsent(shard(commands.get(i).key()), shard -> new ArrayList<>())
+                    .add(i);
+        }
+        if (places.size() < 2) {
+            return executeTogether(new Transaction(commands, List.of(), false, null), consistency);
+        }
+        Result[] results = new Result[commands.size()];
+        CompletableFuture<?>[] parts = places.values().stream()
+                .map(part -> {
+                    List<Command> own = part.stream().map(commands::get).toList();
+                    return executeTogether(new Transaction(own, List.of(), false, null), consistency)
+                            .thenAccept(outcome -> {
+                                for (int i = 0; i < own.size(); i++) {
+                                    results[part.get(i)] = outcome.results().get(i);
+                                }
+                            });
+                })
+                .toArray(CompletableFuture<?>[]::new);
+        return CompletableFuture.allOf(parts).thenApply(done -> new Outcome(true, -1, List.of(results)));
+    }
+
+    /** Says what {@link #call} runs here. All nodes of a cluster have the same. */
+    default void serve(Procedure procedure) {}
+
+    /**
+     * Has the {@link Procedure} run where the shard of its keys is led: for the first of these calls, and behind it for
+     * as many of the next ones as can go to the disk together with it. Completes with the answer to each of them, when
+     * all that they have written is durable; the others were not begun.
+     *
+     * @param calls of one client, all with keys of one {@linkplain #shard shard}
+     */
+    default CompletableFuture<List<byte[]>> call(List<Procedure.Call> calls) {
+        return CompletableFuture.failedFuture(new UnsupportedOperationException());
+    }
+
+    /**
+     * Brings a message to those who {@linkplain #hear listen} on the other nodes of a cluster: once or, if a node does
+     * not answer or is too busy, not at all. Messages of one thread come in their order.
+     */
+    default void publish(Message message) {}
+
+    /** Says who is told what other nodes {@linkplain #publish publish}; he must not wait. */
+    default void hear(Consumer<Message> listener) {}
+
     /** {@return the number of the part of a cluster that has a key; everywhere the same as long as there is one} */
     default int shard(Key key) {
         return 0;
@@ -82,6 +138,26 @@ public interface KeyValueService extends AutoCloseable {
             int limit,
             boolean values,
             Consistency consistency);
+
+    /**
+     * Waits until keys have changed behind a cursor. Ends with a {@link io.stave.ChangesLostException} if that is too
+     * old, or of other data.
+     */
+    CompletableFuture<ChangedKeys> changes(ChangedKeys.Query query);
+
+    /**
+     * Says who hears what is done to keys, once it is durable and in that order; he must not wait.
+     *
+     * @param applied is given each transaction with what became of it; null for nobody
+     * @param expired is given each key when it has expired, in less than a second; null for nobody
+     * @throws UnsupportedOperationException in a cluster
+     */
+    default void listen(@Nullable BiConsumer<Transaction, Outcome> applied, @Nullable Consumer<Key> expired) {
+        throw new UnsupportedOperationException("a cluster does not tell what is done to its keys");
+    }
+
+    /** The server is about to stop: whoever waits for changes is answered now. */
+    default void endWaits() {}
 
     /** Counts the keys of a namespace. */
     CompletableFuture<Long> count(Namespace namespace, Consistency consistency);

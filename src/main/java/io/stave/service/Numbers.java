@@ -49,6 +49,11 @@ public final class Numbers {
         return value == Long.MIN_VALUE ? null : (Long) (-value);
     }
 
+    /** Whether a sum did not fit into 64 bits. */
+    static boolean isOverflow(long number, long by, long sum) {
+        return ((number ^ sum) & (by ^ sum)) < 0;
+    }
+
     /**
      * Reads a decimal number, with or without an exponent.
      *

@@ -21,7 +21,9 @@ public final class Result {
         /** Values longer than {@link Value#CHUNK_LENGTH} are put and read, but not changed in part. */
         TOO_LONG,
         /** The node keeps it until somebody leads the cluster; {@link #number()} is how many nodes do. */
-        HANDED_OFF
+        HANDED_OFF,
+        /** The key has a value of another {@linkplain Value.Type type} than the command is about. */
+        WRONG_TYPE
     }
 
     private final Status status;

@@ -3,6 +3,7 @@ package io.stave.service;
 import io.stave.CorruptionException;
 import io.stave.KeyCollisionException;
 import io.stave.StoreFullException;
+import java.util.concurrent.CompletionException;
 import org.jspecify.annotations.Nullable;
 
 /** Why a request was not carried out, in a sentence for the user and a reason for the protocol. */
@@ -52,6 +53,11 @@ public final class ServiceException extends RuntimeException {
     /** {@return the reason} */
     public Reason reason() {
         return reason;
+    }
+
+    /** {@return why a future has failed, without what futures wrap it into} */
+    public static Throwable cause(Throwable failure) {
+        return failure instanceof CompletionException && failure.getCause() != null ? failure.getCause() : failure;
     }
 
     /** {@return what a failure means to the user where nothing was written} */

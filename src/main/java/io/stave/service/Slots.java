@@ -2,6 +2,7 @@ package io.stave.service;
 
 import io.stave.service.ServiceException.Reason;
 import java.nio.ByteBuffer;
+import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -39,9 +40,11 @@ public record Slots(int from, int to) {
         }
     }
 
-    /** {@return the slot of a key} */
+    /** {@return the slot of a key, or of that which a record is about} */
     public static int of(Key key) {
-        return key.isOfService() ? NO_SLOT : of(key.stored(), key.stored().length - key.length(), key.stored().length);
+        Key subject = key.subject();
+        byte[] stored = subject.stored();
+        return subject.isOfService() ? NO_SLOT : of(stored, stored.length - subject.length(), stored.length);
     }
 
     private static int of(byte[] bytes, int from, int to) {
@@ -75,17 +78,28 @@ public record Slots(int from, int to) {
      */
     public static int of(Transaction transaction) {
         int[] slot = {NO_SLOT};
-        transaction.forEachKey(key -> {
-            int next = of(key);
-            if (slot[0] != NO_SLOT && next != NO_SLOT && next != slot[0]) {
-                throw new ServiceException(
-                        Reason.CROSS_SLOT,
-                        "in a cluster of several shards, keys that are used together have to lie in one slot: give them "
-                                + "the same part in braces, as in {user7}name and {user7}mail");
-            }
-            slot[0] = Math.max(slot[0], next);
-        });
+        transaction.forEachKey(key -> slot[0] = same(slot[0], key));
         return slot[0];
+    }
+
+    /** Likewise of some keys. */
+    public static int of(List<Key> keys) {
+        int slot = NO_SLOT;
+        for (Key key : keys) {
+            slot = same(slot, key);
+        }
+        return slot;
+    }
+
+    private static int same(int slot, Key key) {
+        int next = of(key);
+        if (slot != NO_SLOT && next != NO_SLOT && next != slot) {
+            throw new ServiceException(
+                    Reason.CROSS_SLOT,
+                    "in a cluster of several shards, keys that are used together have to lie in one slot: give them "
+                            + "the same part in braces, as in {user7}name and {user7}mail");
+        }
+        return Math.max(slot, next);
     }
 
     /** {@return whether a slot is one of these; records of the service are everywhere} */

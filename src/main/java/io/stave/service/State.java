@@ -15,6 +15,12 @@ public abstract class State {
         /** By how many bytes the namespace becomes larger, where that is counted. */
         public long change;
 
+        /**
+         * Whether nobody is told its version. Then a later write of the key may take its place, if both reach the store
+         * together.
+         */
+        public boolean replaceable;
+
         private long version;
 
         public Write(Key key, @Nullable Value value) {
@@ -49,8 +55,11 @@ public abstract class State {
     /** A delete has not found its key. */
     public abstract void missed(Key key);
 
-    /** When a key was written or deleted last, by what hand-offs have had noted; 0 if nothing is known. */
-    public abstract long lastWrite(Key key);
+    /**
+     * When a key was written or deleted last behind a version, by what hand-offs have had noted; 0 if that is not
+     * known, or it was not.
+     */
+    public abstract long lastWrite(Key key, long behind);
 
     /** Notes that for those that come later. */
     public abstract Write noteWrite(Key key, long time);

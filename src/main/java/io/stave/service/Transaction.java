@@ -76,6 +76,16 @@ public record Transaction(
                 : this;
     }
 
+    /**
+     * {@return the same for nodes that know strings alone}
+     *
+     * @throws ServiceException if it has a command that they do not know
+     */
+    public Transaction ofStrings() {
+        return new Transaction(
+                commands.stream().map(Command::ofStrings).toList(), requirements, allOrNothing, idempotency);
+    }
+
     /** Names all keys that it is about, some of them maybe twice. */
     void forEachKey(Consumer<Key> action) {
         requirements.forEach(requirement -> action.accept(requirement.key()));

@@ -23,11 +23,20 @@ public final class Value {
      */
     public record Chunks(long id, long length) {}
 
+    /** What a value is. The order is that of the numbers in stored values: new ones go to the end. */
+    public enum Type {
+        /** Bytes, which mean nothing to the service; or a number, to the commands that add to one. */
+        STRING,
+        /** Fields with values of their own: {@link Hash}. */
+        HASH
+    }
+
     /** Greatest length of a content type in characters. */
     public static final int MAX_CONTENT_TYPE = 255;
 
     private static final byte[] ELSEWHERE = {};
 
+    private final Type type;
     private final byte[] bytes;
     private final @Nullable Chunks chunks;
     private final @Nullable String contentType;
@@ -38,12 +47,14 @@ public final class Value {
     private @Nullable Object holder;
 
     private Value(
+            Type type,
             byte[] bytes,
             @Nullable Chunks chunks,
             @Nullable String contentType,
             long written,
             long expiry,
             long version) {
+        this.type = type;
         this.bytes = bytes;
         this.chunks = chunks;
         this.contentType = contentType;
@@ -53,11 +64,17 @@ public final class Value {
     }
 
     public static Value of(byte[] bytes, @Nullable String contentType, long written, long expiry, long version) {
-        return new Value(bytes, null, contentType, written, expiry, version);
+        return of(Type.STRING, bytes, contentType, written, expiry, version);
+    }
+
+    /** A value whose bytes are in the form that its type has for them. */
+    public static Value of(
+            Type type, byte[] bytes, @Nullable String contentType, long written, long expiry, long version) {
+        return new Value(type, bytes, null, contentType, written, expiry, version);
     }
 
     public static Value of(Chunks chunks, @Nullable String contentType, long written, long expiry, long version) {
-        return new Value(ELSEWHERE, chunks, contentType, written, expiry, version);
+        return new Value(Type.STRING, ELSEWHERE, chunks, contentType, written, expiry, version);
     }
 
     /** {@return whether a content type can be kept: up to 255 printable ASCII characters} */
@@ -72,14 +89,21 @@ public final class Value {
 
     /** This value, written again with other bytes. */
     Value with(byte[] changed, long now) {
-        return of(changed, contentType, now, expiry, 0);
+        return of(type, changed, contentType, now, expiry, 0);
     }
 
     /** This value, written again to expire at another time. */
     Value withExpiry(long changed) {
-        Value value = new Value(bytes, chunks, contentType, written, changed, 0);
+        Value value = new Value(type, bytes, chunks, contentType, written, changed, 0);
         value.conditional = conditional;
         return value;
+    }
+
+    /** This value as one that is too long to be held: its bytes have to be asked for. */
+    public Value withoutBytes() {
+        return chunks != null
+                ? this
+                : new Value(type, ELSEWHERE, new Chunks(0, bytes.length), contentType, written, expiry, version);
     }
 
     /** This value with its times by another clock, which is ahead by so many milliseconds. */
@@ -88,10 +112,14 @@ public final class Value {
             return this;
         }
         Value value = new Value(
-                bytes, chunks, contentType, written + millis, expiry == NEVER ? NEVER : expiry + millis, version);
+                type, bytes, chunks, contentType, written + millis, expiry == NEVER ? NEVER : expiry + millis, version);
         value.conditional = conditional;
         value.holder = holder;
         return value;
+    }
+
+    public Type type() {
+        return type;
     }
 
     /** {@return whether the bytes lie in chunks, so that {@link #bytes()} has none of them} */

@@ -262,6 +262,14 @@ abstract class BackupContract {
         Files.delete(files("three").get(0));
         age(Duration.ofDays(3));
         fill();
+        backToFullTarget();
+        assertEquals(List.of(good, damaged), list());
+        assertEquals(List.of(), files("one"), "the space of " + old);
+        assertEquals(Map.of("store/1.seg", "two"), restored(good));
+    }
+
+    /** Makes a backup that has no space, so that old ones go. */
+    void backToFullTarget() {
         try (Repository repository = Repository.open(address(), false)) {
             BackupException full = new BackupException(Reason.FULL, "no space left");
             assertThrows(
@@ -273,10 +281,7 @@ abstract class BackupContract {
                             e -> {
                                 throw e;
                             }));
-            assertEquals(List.of(good, damaged), repository.list());
         }
-        assertEquals(List.of(), files("one"), "the space of " + old);
-        assertEquals(Map.of("store/1.seg", "two"), restored(good));
     }
 
     /** Has the target take nothing from now on, where a test can do that. */

@@ -1,19 +1,24 @@
 package io.stave.backup;
 
+import static java.nio.file.StandardOpenOption.CREATE;
+import static java.nio.file.StandardOpenOption.WRITE;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assumptions.abort;
 
+import io.stave.ClassPaths;
 import io.stave.Durability;
 import io.stave.backup.BackupException.Reason;
 import io.stave.io.PowerCut;
-import io.stave.replica.LocalStore;
+import io.stave.replica.local.LocalStore;
 import io.stave.service.Key;
 import io.stave.service.KeyValueService.Consistency;
 import io.stave.service.Namespace;
 import io.stave.service.Value;
 import java.io.IOException;
 import java.io.InputStream;
+import java.nio.channels.FileChannel;
+import java.nio.channels.FileLock;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
@@ -100,6 +105,10 @@ class DirectoryBackupTest extends BackupContract {
         assertEquals(
                 Reason.FOREIGN,
                 assertThrows(BackupException.class, this::repository).reason());
+        assertEquals(
+                Reason.FOREIGN,
+                assertThrows(BackupException.class, () -> Backup.read("{\"format\":2}".getBytes()))
+                        .reason());
     }
 
     @Test
@@ -233,6 +242,15 @@ class DirectoryBackupTest extends BackupContract {
         }
     }
 
+    @Test
+    void aFileThatWasCutOffIsStoredAgain() throws IOException {
+        Node node = new Node("a", "0123abcd").write("1.seg", "one");
+        back(node);
+        Files.write(files("one").get(0), new byte[1]);
+        String next = back(node).id();
+        assertEquals(Map.of("store/1.seg", "one"), restored(next));
+    }
+
     private void delete(String content) {
         try {
             Files.delete(files(content).get(0));
@@ -286,6 +304,17 @@ class DirectoryBackupTest extends BackupContract {
         assertEquals(List.of(old), list());
     }
 
+    /** Somebody may be making another one that relies on the files of the one that was the newest. */
+    @Test
+    void aFullTargetKeepsTheFilesOfABackupThatWasReplacedJustNow() throws IOException {
+        Node node = new Node("a", "0123abcd").write("1.seg", "one");
+        back(node, Duration.ofHours(1));
+        age(Duration.ofDays(3));
+        back(node.write("1.seg", "two"), Duration.ofHours(1));
+        backToFullTarget();
+        assertEquals(1, files("one").size());
+    }
+
     @Test
     void aLongFileThatHasChangedIsNotStoredForTheOneThatWasThere() throws IOException {
         Path file = Files.write(directory.resolve("1.seg"), new byte[2 << 20]);
@@ -315,6 +344,40 @@ class DirectoryBackupTest extends BackupContract {
         }
         assertEquals("new", Files.readString(known.resolve("tokens")));
         assertEquals("one", Files.readString(known.resolve("store/1.seg")));
+    }
+
+    /** Holds a lock until its input ends. */
+    static final class Holder {
+        private Holder() {}
+
+        public static void main(String[] arguments) throws IOException {
+            try (FileChannel file = FileChannel.open(Path.of(arguments[0]), CREATE, WRITE);
+                    FileLock held = file.lock()) {
+                System.out.println(held.isValid());
+                int unused = System.in.read();
+            }
+        }
+    }
+
+    /** Each would delete what the other one has brought. */
+    @Test
+    void ofTwoProcessesOneRestoresIntoADirectory() throws Exception {
+        String id = back(new Node("a", "0123abcd").write("1.seg", "one")).id();
+        Path data = directory.resolve("new");
+        Path lock = Files.createDirectories(data.resolve("restoring")).resolve("lock");
+        Path java = Path.of(System.getProperty("java.home"), "bin", "java");
+        String classPath = ClassPaths.of(Holder.class);
+        Process other =
+                new ProcessBuilder(java.toString(), "-cp", classPath, Holder.class.getName(), lock.toString()).start();
+        try (Repository repository = repository()) {
+            assertEquals("true", other.inputReader().readLine());
+            Backup backup = repository.read(id);
+            BackupException refusal =
+                    assertThrows(BackupException.class, () -> Restoration.run(repository, backup, data, QUIET));
+            assertEquals(Reason.FOREIGN, refusal.reason());
+        } finally {
+            int unused = other.destroyForcibly().waitFor();
+        }
     }
 
     /** Else a machine that loses power has a backup in its list, or a server, whose files are empty. */

@@ -14,6 +14,7 @@ import java.nio.file.attribute.FileTime;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -61,6 +62,13 @@ class RepositoryTest {
         assertTrue(isGood());
         Files.writeString(file(), "eno");
         assertFalse(isGood());
+    }
+
+    /** One that was cut off by a crash may have any bytes, and goes a day later. */
+    @Test
+    void aFileCountsWhenAllOfItIsOnTheDisk() throws IOException {
+        Files.move(file(), directory.resolve("files/" + SUM + "-run-1.tmp"));
+        assertEquals(Map.of(), repository.files());
     }
 
     @Test

@@ -10,7 +10,7 @@ import io.stave.Options;
 import io.stave.Stave;
 import io.stave.WriteOptions;
 import io.stave.cli.terminal.Style;
-import io.stave.replica.LocalStore;
+import io.stave.replica.local.LocalStore;
 import java.io.IOException;
 import java.io.RandomAccessFile;
 import java.nio.charset.StandardCharsets;
@@ -81,6 +81,21 @@ class CommandsTest {
         assertEquals(1, absent.code());
         assertTrue(absent.err().contains("there is no key planet"), absent.err());
         assertEquals(1, Run.of("delete", store, "planet").code());
+    }
+
+    @Test
+    void allKeysWithAPrefixAreDeleted() {
+        for (String key : List.of("user/1", "user/2", "users")) {
+            assertEquals(0, Run.of("put", store, key, "value").code());
+        }
+        assertEquals(
+                "deleted 2 keys\n", Run.of("delete", "--prefix=user/", store).out());
+        assertEquals(1, Run.of("delete", "--prefix=user/", store).code());
+        assertEquals("value", Run.of("get", store, "users").out());
+        assertEquals(2, Run.of("delete", "--prefix=", store).code());
+        assertEquals(2, Run.of("delete", "--prefix=user", store, "users").code());
+        assertEquals(2, Run.of("delete", store).code());
+        assertEquals("value", Run.of("get", store, "users").out());
     }
 
     @Test

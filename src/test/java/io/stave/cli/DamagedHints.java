@@ -24,7 +24,7 @@ final class DamagedHints {
         damages.put("header-cut-off", hint -> Arrays.copyOf(hint, 40));
         damages.put("no-hint-at-all", hint -> flip(hint, 0));
         damages.put("header-bit-flipped", hint -> flip(hint, 50));
-        damages.put("newer-version", hint -> header(hint, 8, 5));
+        damages.put("newer-version", hint -> header(hint, 8, 99));
         damages.put("of-another-store", hint -> header(hint, 12, 0x77777777));
         damages.put("of-another-segment", hint -> header(hint, 28, 3));
         damages.put("segment-of-another-length", hint -> header(hint, LENGTH, 4096));

@@ -9,12 +9,12 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.alipay.sofa.jraft.util.Endpoint;
 import com.google.protobuf.Struct;
-import io.stave.cluster.control.Invitation;
-import io.stave.cluster.control.Members;
-import io.stave.cluster.control.Membership;
 import io.stave.cluster.control.Recovery;
 import io.stave.cluster.group.Forms;
-import io.stave.cluster.handoff.HandOffs;
+import io.stave.cluster.handoff.HandOffDelivery;
+import io.stave.cluster.members.Invitation;
+import io.stave.cluster.members.Members;
+import io.stave.cluster.members.Membership;
 import io.stave.cluster.wire.Control;
 import io.stave.cluster.wire.Fields;
 import io.stave.cluster.wire.Network;
@@ -41,8 +41,9 @@ class AdmissionTest {
 
     @BeforeAll
     static void found() throws Exception {
-        invitation = Invitation.parse(Founding.found(directory, "127.0.0.1:" + NetworkTest.freePort()));
-        node = ReplicatedStore.open(directory, Map.of());
+        Path data = directory.resolve("data"); // beside it, a node keeps a file too
+        invitation = Invitation.parse(Founding.found(data, "127.0.0.1:" + NetworkTest.freePort()));
+        node = ReplicatedStore.open(data, Map.of());
     }
 
     @AfterAll
@@ -82,7 +83,7 @@ class AdmissionTest {
     /** The connection ends: an answer that refuses would come from whoever carries these out. */
     @Test
     void whoHasNoCertificateCanAskForNothingElse() {
-        for (String request : List.of(Membership.REMOVE, Members.STATE, Recovery.RECOVER, HandOffs.LIST)) {
+        for (String request : List.of(Membership.REMOVE, Members.STATE, Recovery.RECOVER, HandOffDelivery.LIST)) {
             assertNotNull(refusal(request, secret(invitation.secret())).getCause(), request);
         }
         assertEquals(1, node.members().size());

@@ -14,7 +14,7 @@ import io.stave.backup.Restoration;
 import io.stave.backup.StoredShard;
 import io.stave.backup.Verification;
 import io.stave.cluster.route.ShardMap.Part;
-import io.stave.replica.LocalStore;
+import io.stave.replica.local.LocalStore;
 import io.stave.service.Command;
 import io.stave.service.Command.Add;
 import io.stave.service.Command.Put;

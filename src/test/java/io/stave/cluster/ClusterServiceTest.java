@@ -1,12 +1,19 @@
 package io.stave.cluster;
 
+import io.stave.service.Command;
+import io.stave.service.HashCommand.AddToField;
+import io.stave.service.Key;
 import io.stave.service.KeyValueService;
+import io.stave.service.KeyValueService.Consistency;
+import io.stave.service.Namespace;
 import io.stave.service.ServiceContract;
+import io.stave.service.Transaction;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.CompletionException;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.ClassOrderer;
@@ -30,6 +37,21 @@ class ClusterServiceTest {
     static void found() throws Exception {
         invitation = Founding.found(directory.resolve("node0"), "127.0.0.1:" + NetworkTest.freePort());
         NODES.add(ReplicatedStore.open(directory.resolve("node0"), Map.of()));
+        TestNodes.until(() -> hasHashes(0));
+    }
+
+    /** A node begins with strings alone, until it knows that all nodes can read hashes. */
+    private static boolean hasHashes(int node) {
+        Command change = new AddToField(Key.of(Namespace.DEFAULT, new byte[1]), new byte[0], 1);
+        try {
+            return NODES.get(node)
+                    .execute(Transaction.of(change), Consistency.QUORUM)
+                    .join()
+                    .result()
+                    .done();
+        } catch (CompletionException e) {
+            return false;
+        }
     }
 
     private static void join(int node) throws IOException {
@@ -37,7 +59,7 @@ class ClusterServiceTest {
         Founding.join(data, invitation, "127.0.0.1:" + NetworkTest.freePort());
         ReplicatedStore joining = ReplicatedStore.open(data, Map.of());
         NODES.add(joining);
-        TestNodes.until(() -> joining.health().ready());
+        TestNodes.until(() -> joining.health().ready() && hasHashes(node));
     }
 
     @AfterAll

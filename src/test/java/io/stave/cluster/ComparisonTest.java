@@ -7,7 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import com.alipay.sofa.jraft.entity.PeerId;
 import io.stave.cluster.group.Comparison;
 import io.stave.cluster.group.Comparison.Result;
-import io.stave.replica.TransactionForm;
+import io.stave.replica.form.TransactionForm;
 import io.stave.service.Command;
 import io.stave.service.Key;
 import io.stave.service.MemberState.Data;

@@ -19,7 +19,7 @@ import io.stave.cluster.machine.Machine;
 import io.stave.cluster.wire.Authority;
 import io.stave.cluster.wire.Network;
 import io.stave.cluster.wire.TransferPace;
-import io.stave.replica.Answer;
+import io.stave.replica.form.Answer;
 import io.stave.service.ServiceException;
 import io.stave.service.ServiceException.Reason;
 import java.nio.file.Path;

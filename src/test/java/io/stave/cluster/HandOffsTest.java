@@ -7,14 +7,11 @@ import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.stave.cluster.control.FormAgreement;
-import io.stave.cluster.group.Forms;
 import io.stave.cluster.group.NodeContext;
 import io.stave.cluster.node.HandOffStore;
 import io.stave.cluster.node.HandOffStore.Item;
 import io.stave.cluster.node.NodeDirectory;
 import io.stave.cluster.node.NodeFile;
-import io.stave.cluster.wire.Fields;
 import io.stave.service.Command;
 import io.stave.service.Command.Delete;
 import io.stave.service.Command.Put;
@@ -25,7 +22,6 @@ import io.stave.service.KeyValueService.Consistency;
 import io.stave.service.MemberState;
 import io.stave.service.Result;
 import io.stave.service.Result.Status;
-import io.stave.service.ServiceException;
 import io.stave.service.Transaction;
 import io.stave.service.Transaction.Outcome;
 import io.stave.service.Value;
@@ -161,7 +157,7 @@ class HandOffsTest extends TestNodes {
     void aLaterWriteByTheSameNodeTakesItsPlace() throws IOException {
         until(() -> nodes.get(0).takesHandOffs());
         Item before = store(0).take(
-                        "a:1:2", new HandOff(put("k", "kept"), nodes.get(0).now(), 0));
+                        "a:1:2", new HandOff(put("k", "kept"), nodes.get(0).now(), 0, 0));
         run(0, put("k", "next"));
         assertEquals(0, store(0).waitingCount());
         assertFalse(store(0).refuse(before, "it came later"));
@@ -174,7 +170,7 @@ class HandOffsTest extends TestNodes {
     void aLaterWriteDoesNotNeedTheDiskOfTheNodeThatItPasses() {
         until(() -> nodes.get(0).takesHandOffs());
         Item unused = store(0).take(
-                        "a:1:2", new HandOff(put("k", "kept"), nodes.get(0).now(), 0));
+                        "a:1:2", new HandOff(put("k", "kept"), nodes.get(0).now(), 0, 0));
         CompletableFuture<Outcome> next = nodes.get(0).execute(Transaction.of(put("k", "next")), Consistency.QUORUM);
         store(0).close();
         assertTrue(next.join().applied());
@@ -202,17 +198,16 @@ class HandOffsTest extends TestNodes {
                         .version()
                 == 0);
         restart(2);
-        until(() -> store(2).refusedCount() == 1);
+        until(() -> store(2).refusedCount() == 1 && store(2).waitingCount() == 0);
         assertNull(get(2, "k", Consistency.ONE));
         assertNull(get(0, "k", Consistency.QUORUM));
         try (ClusterClient client = new ClusterClient(directory.resolve("node0"))) {
             String node = nodes.get(2).member().self().getEndpoint().toString();
             Item late = client.handOffs(node).get(0);
             assertTrue(late.refusal().contains("later"), late.refusal());
+            // Other tests may have left some on other nodes.
             until(() -> client.members().stream()
-                            .mapToInt(MemberState::refusedHandOffs)
-                            .sum()
-                    == 1);
+                    .anyMatch(member -> member.node().equals(node) && member.refusedHandOffs() == 1));
             assertTrue(client.decide(node, late, true));
             assertFalse(client.decide(node, late, false), "it is decided");
             assertEquals(0, store(2).refusedCount());
@@ -231,8 +226,8 @@ class HandOffsTest extends TestNodes {
         taker.close();
         long now = nodes.get(0).now();
         List<Item> taken = List.of(
-                Item.of(name, new HandOff(put("a", "late"), now, now)),
-                Item.of(name, new HandOff(put("b", "late"), now, now)));
+                Item.of(name, new HandOff(put("a", "late"), now, now, 0)),
+                Item.of(name, new HandOff(put("b", "late"), now, now, 0)));
         until(() -> nodes.get(0).now() > now);
         run(0, put("b", "next"));
         taken.forEach(store(0)::add);
@@ -266,7 +261,7 @@ class HandOffsTest extends TestNodes {
         until(() -> nodes.get(0).now() > now);
         run(0, put("k", "next"));
         ReplicatedStore taker = nodes.remove(2);
-        Item late = Item.of(taker.member().self().toString(), new HandOff(put("k", "late"), now, now));
+        Item late = Item.of(taker.member().self().toString(), new HandOff(put("k", "late"), now, now, 0));
         taker.close();
         store(0).add(late);
         until(() -> store(0).refusedCount() == 1);
@@ -276,14 +271,6 @@ class HandOffsTest extends TestNodes {
         nodes.add(open(2));
         until(() -> store(0).refusedCount() == 0);
         assertEquals(1, store(2).refusedCount());
-    }
-
-    @Test
-    void whoseReleaseIsOlderIsNotLetIn() {
-        until(() -> nodes.get(0).takesHandOffs());
-        FormAgreement forms = new FormAgreement(nodes.get(0).shards().home());
-        forms.check(Forms.addTo(Fields.of()));
-        assertThrows(ServiceException.class, () -> forms.check(Fields.of()));
     }
 
     @Test

@@ -10,9 +10,9 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import com.alipay.sofa.jraft.entity.PeerId;
 import com.google.protobuf.Struct;
 import io.stave.cluster.ClusterClient.Loss;
-import io.stave.cluster.control.Members;
 import io.stave.cluster.control.Recovery;
 import io.stave.cluster.machine.Directories;
+import io.stave.cluster.members.Members;
 import io.stave.cluster.node.NodeDirectory;
 import io.stave.cluster.route.Regions;
 import io.stave.cluster.wire.Fields;
@@ -93,6 +93,7 @@ class LossTest extends TestNodes {
             PeerId self = nodes.get(0).member().self();
             Loss loss = client.recover(true);
             assertEquals(List.of(self.getEndpoint().toString()), loss.nodes());
+            assertEquals(1, nodes.get(0).replicas(Consistency.QUORUM), "that is all that a write is sure of now");
         }
         assertEquals(1, run(0, new Add(key("counter"), 1)));
         assertEquals(

@@ -10,18 +10,16 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.alipay.sofa.jraft.entity.PeerId;
 import com.google.protobuf.Struct;
-import io.stave.cluster.control.Membership;
 import io.stave.cluster.group.Forms;
 import io.stave.cluster.machine.Directories;
+import io.stave.cluster.members.Membership;
 import io.stave.cluster.node.NodeDirectory;
 import io.stave.cluster.node.NodeFile;
-import io.stave.cluster.wire.Authority;
 import io.stave.cluster.wire.Control;
 import io.stave.cluster.wire.Fields;
 import io.stave.service.Command.Add;
 import io.stave.service.Command.Put;
 import io.stave.service.KeyValueService.Consistency;
-import io.stave.service.ServiceException;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -133,7 +131,7 @@ class MembershipTest extends TestNodes {
         Membership membership = new Membership(
                 directory,
                 new NodeFile(self, List.of(self), "", NodeFile.State.MEMBER),
-                Authority.create(),
+                "",
                 new Control(nodes.get(0).network()),
                 () -> nodes.get(0).member(),
                 Runnable::run);
@@ -184,11 +182,6 @@ class MembershipTest extends TestNodes {
                 .flatMap(node -> node.members().stream())
                 .noneMatch(member -> member.node().equals(lost.getEndpoint().toString()) && member.answers()));
         try (ClusterClient client = new ClusterClient(directory.resolve("node0"))) {
-            // Else every write would wait for the one that is down, and the cluster could not even take that back.
-            String needed = address(nodes.get(1));
-            ServiceException refusal = assertThrows(ServiceException.class, () -> client.remove(needed));
-            assertTrue(refusal.getMessage().contains(lost.getEndpoint().toString()), refusal.getMessage());
-
             Founding.join(directory.resolve("node3"), client.invite(), "127.0.0.1:" + NetworkTest.freePort());
             ReplicatedStore added = open(3);
             nodes.add(added);

@@ -12,7 +12,7 @@ import com.google.protobuf.Struct;
 import com.google.protobuf.Value;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
-import io.stave.cluster.control.Invitation;
+import io.stave.cluster.members.Invitation;
 import io.stave.cluster.wire.Authority;
 import io.stave.cluster.wire.Fields;
 import io.stave.cluster.wire.Frame;

@@ -25,9 +25,9 @@ import com.google.protobuf.Struct;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelInboundHandlerAdapter;
-import io.stave.cluster.control.Invitation;
-import io.stave.cluster.control.Membership;
 import io.stave.cluster.control.Recovery;
+import io.stave.cluster.members.Invitation;
+import io.stave.cluster.members.Membership;
 import io.stave.cluster.node.NodeFile;
 import io.stave.cluster.wire.Authority;
 import io.stave.cluster.wire.Control;
@@ -256,7 +256,7 @@ class NetworkTest {
             CompletableFuture<Message> late = new CompletableFuture<>();
             client.call(line.near(), write, PATIENCE_MILLIS, completing(late));
             answered.await();
-            long held = TimeUnit.MILLISECONDS.toNanos(301) + connecting;
+            long held = TimeUnit.MILLISECONDS.toNanos(Link.LEEWAY_MILLIS + 1) + connecting;
             assertThrows(TimeoutException.class, () -> late.get(held, TimeUnit.NANOSECONDS));
             line.fail(false);
             Throwable failure = assertThrows(ExecutionException.class, late::get);
@@ -518,6 +518,19 @@ class NetworkTest {
             assertThrows(
                     ExecutionException.class,
                     () -> new Control(client).ask(at, Control.JOIN, Fields.of()).get());
+        }
+    }
+
+    /** That certificate is no secret, and a new node would give its own to whoever sends it along. */
+    @Test
+    void aServerIsNotTrustedForTheCertificateOfTheAuthorityAlone() throws Exception {
+        close();
+        Identity stranger = Authority.create().issue("127.0.0.1");
+        listen(new Identity(stranger.certificate(), stranger.key(), NODE.authority()));
+        Invitation invitation = Invitation.of(AUTHORITY, new PeerId("127.0.0.1", at.getPort()), "", Instant.now());
+        try (Network client = new Network(null, invitation.forClient())) {
+            CompletableFuture<?> ready = client.link(at).ready();
+            assertThrows(CompletionException.class, ready::join);
         }
     }
 

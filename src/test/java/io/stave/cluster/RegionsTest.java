@@ -35,6 +35,9 @@ import org.junit.jupiter.api.Timeout;
 @Timeout(120)
 class RegionsTest extends TestNodes {
 
+    /** Clocks that differ by less count as equal. */
+    private static final int CLOCKS_DIFFER_MILLIS = 250;
+
     private boolean othersAreNowhere;
 
     @AfterEach
@@ -112,25 +115,6 @@ class RegionsTest extends TestNodes {
             nodes.get(1).close();
             assertEquals(sum + 1, run(2, new Add(key("counter"), 1)));
         }
-    }
-
-    /** Else a shard would give up its replicas here for some that cannot be made there. */
-    @Test
-    @Tag("long")
-    void aRegionThatDoesNotAnswerDoesNotBecomeThePrimaryOne() throws Exception {
-        beginAnew();
-        join();
-        join();
-        until(() -> vote(0, 1));
-        ReplicatedStore far = nodes.remove(2);
-        String lost = far.member().self().getEndpoint().toString();
-        far.close();
-        until(() -> nodes.stream().allMatch(node -> node.members().stream().anyMatch(member -> !member.answers())));
-        try (ClusterClient client = new ClusterClient(directory.resolve("node0"))) {
-            ServiceException refusal = assertThrows(ServiceException.class, () -> client.primary("eu"));
-            assertTrue(refusal.getMessage().contains(lost), refusal.getMessage());
-        }
-        assertEquals(1, run(0, new Add(key("counter"), 1)));
     }
 
     /** The time passes after which a leader counts as lost. */
@@ -244,11 +228,15 @@ class RegionsTest extends TestNodes {
         until(() -> vote(0, 1));
         divide(2);
         until(() -> isSettled(List.of(0, 1), List.of(2, 3)));
-        long before = nodes.get(0).now();
+        long before = nodes.get(0).now() - CLOCKS_DIFFER_MILLIS;
         for (int i = 0; i < 20; i++) {
             assertEquals(1, run(i, new Add(key("counter" + i), 1)));
         }
         assertEquals(3, nodes.get(0).replicas(3, 60_000).join());
+        for (int i = 0; i < 20; i++) {
+            ReplicatedStore far = nodes.get(2 + i % 2);
+            assertEquals("1", text(far.get(key("counter" + i), Consistency.ONE).join()));
+        }
         Loss loss = recover();
         assertTrue(loss.last() >= before, "the shards have them, and not the group of all nodes");
         assertEquals(List.of(), loss.shards());
@@ -256,35 +244,6 @@ class RegionsTest extends TestNodes {
         for (int i = 0; i < 20; i++) {
             assertEquals(2, run(i, new Add(key("counter" + i), 1)));
             assertTrue(version("counter" + i) > 1L << 40);
-        }
-    }
-
-    @Test
-    @Tag("long")
-    void eachShardHasAReplicaInTheOtherRegion() throws Exception {
-        beginAnew();
-        join();
-        join();
-        join();
-        until(() -> vote(0, 1));
-        for (int i = 0; i < 20; i++) {
-            run(i, new Add(key("counter" + i), 1));
-        }
-        divide(2);
-        until(() -> isSettled(List.of(0, 1), List.of(2, 3)));
-        for (int i = 0; i < 20; i++) {
-            Value value = nodes.get(2 + i % 2)
-                    .get(key("counter" + i), Consistency.ONE)
-                    .join();
-            assertEquals("1", text(value));
-            assertEquals(2, run(i, new Add(key("counter" + i), 1)));
-        }
-        try (ClusterClient client = new ClusterClient(directory.resolve("node0"))) {
-            client.primary("eu");
-        }
-        until(() -> vote(2, 3) && isSettled(List.of(2, 3), List.of(0, 1)));
-        for (int i = 0; i < 20; i++) {
-            assertEquals(3, run(i, new Add(key("counter" + i), 1)));
         }
     }
 

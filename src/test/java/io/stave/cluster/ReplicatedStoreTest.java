@@ -259,6 +259,19 @@ class ReplicatedStoreTest {
 
     @Test
     @Tag("long")
+    void aNodeThatStartsAloneCountsTheTimeInWhichItWasOff() throws IOException {
+        close();
+        long end = System.nanoTime();
+        open(0);
+        long since = (System.nanoTime() - end) / 1_000_000;
+        assertTrue(OPEN.get(0).lag() >= since, "it may have missed writes since its end");
+        for (int node = 1; node < NODES; node++) {
+            open(node);
+        }
+    }
+
+    @Test
+    @Tag("long")
     void aNodeWhoseStoreFailsReadsNothingOldAndTakesPartAgain() {
         int follower = (leader() + 1) % NODES;
         run(follower, new Put(counter, bytes("1")));

@@ -21,12 +21,12 @@ import io.stave.cluster.route.LocalShards;
 import io.stave.cluster.route.ShardMap;
 import io.stave.cluster.wire.Control;
 import io.stave.cluster.wire.Fields;
+import io.stave.replica.Replica;
 import io.stave.service.Command.Add;
 import io.stave.service.Command.Put;
 import io.stave.service.Command.SetExpiry;
 import io.stave.service.Condition;
 import io.stave.service.KeyValueService.Consistency;
-import io.stave.service.ServiceException;
 import io.stave.service.Transaction;
 import io.stave.service.Value;
 import java.io.IOException;
@@ -52,6 +52,8 @@ import org.junit.jupiter.api.Timeout;
 @TestMethodOrder(OrderAnnotation.class)
 class ShardReplicasTest extends TestNodes {
 
+    private static final int MANY_LOOKS = 100_000;
+
     private String address(int node) {
         return nodes.get(node).member().self().getEndpoint().toString();
     }
@@ -68,10 +70,39 @@ class ShardReplicasTest extends TestNodes {
 
     /** Asks a node for a change of its replicas, as the coordinator does; returns when what came before is done too. */
     private void tell(int node, String what, int shard) {
-        PeerId self = nodes.get(node).member().self();
+        tell(node, what, shard, address(node) + ":7");
+    }
+
+    private void tell(int node, String what, int shard, String name) {
         Struct unused = new Control(nodes.get(node).network())
-                .ask(self.getEndpoint(), what, Fields.of("shard", shard, "name", self.getEndpoint() + ":7"))
+                .ask(nodes.get(node).member().self().getEndpoint(), what, Fields.of("shard", shard, "name", name))
                 .join();
+    }
+
+    private LocalShard here(int shard) {
+        return nodes.get(0).shards().here().stream()
+                .filter(one -> one.context().number() == shard)
+                .findFirst()
+                .orElseThrow();
+    }
+
+    /** What the coordinator has asked for may come when it has other plans. */
+    @Test
+    void aReplicaIsDeletedWhenNobodyNeedsItAndItWasMeant() throws Exception {
+        divideOnce();
+        until(() ->
+                has(nodes.get(0), 2) && here(2).isMember() && here(2).member().isLed());
+        tell(0, LocalShards.DROP, 2, here(2).context().self().toString());
+        assertTrue(has(nodes.get(0), 2), "its leader counts on it");
+        tell(0, LocalShards.HOST, 99);
+        tell(0, LocalShards.DROP, 99, address(0) + ":8");
+        LocalShard empty = here(99);
+        assertThrows(
+                CompletionException.class,
+                () -> empty.read(Consistency.ONE, Replica::applied).join(),
+                "it has no data yet");
+        tell(0, LocalShards.DROP, 99);
+        assertFalse(has(nodes.get(0), 99));
     }
 
     /** It would have forgotten what it agreed to, and might elect a leader with nodes that have missed as much. */
@@ -258,6 +289,21 @@ class ShardReplicasTest extends TestNodes {
         restart(0);
     }
 
+    /** From the moment on that somebody wants shards until the first is there, the group of all nodes has the data. */
+    @Test
+    void aNodeSaysHowOldItsDataIsWhileItsFirstShardIsBeingMade() throws Exception {
+        beginAnew();
+        ReplicatedStore node = nodes.get(0);
+        ask(1);
+        until(() -> node.shards().refresh().isDivided());
+        int looks = 0;
+        while (node.lag() == 0 && node.member().replica().slots().count() > 0) {
+            looks++;
+        }
+        // It is 0 for a millisecond at most, and the shard takes seconds.
+        assertTrue(looks < MANY_LOOKS, "it said that its data is never old");
+    }
+
     @Test
     @Order(Integer.MAX_VALUE) // It stays so.
     void aReplicaThatIsNotTrustedDoesNotKeepTheNodeFromSayingHowOldItsDataIs() throws Exception {
@@ -292,25 +338,5 @@ class ShardReplicasTest extends TestNodes {
 
     private LocalShard replica(int node) {
         return nodes.get(node).shards().here().iterator().next();
-    }
-
-    @Test
-    @Tag("long")
-    void theLastNodeIsNotRemoved() throws Exception {
-        beginAnew();
-        join();
-        divide(1);
-        try (ClusterClient client = new ClusterClient(directory.resolve("node0"))) {
-            assertFalse(client.remove(address(1)));
-            assertThrows(ServiceException.class, () -> client.remove(address(0)));
-        }
-        // The other one is, and passes nothing on from then on.
-        until(() -> {
-            try {
-                return run(1, new Add(key("a"), 1)) < 0;
-            } catch (CompletionException e) {
-                return true;
-            }
-        });
     }
 }

@@ -8,10 +8,14 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.google.protobuf.ByteString;
+import io.stave.cluster.group.GroupContext;
 import io.stave.cluster.route.LocalShard;
+import io.stave.cluster.route.Question;
 import io.stave.cluster.route.ShardClient;
 import io.stave.cluster.route.ShardMap.Part;
-import io.stave.replica.Question;
+import io.stave.cluster.route.ShardService;
+import io.stave.cluster.route.Shards;
+import io.stave.service.Command;
 import io.stave.service.Command.Add;
 import io.stave.service.Command.Delete;
 import io.stave.service.Command.Put;
@@ -22,6 +26,7 @@ import io.stave.service.KeyValueService.Download;
 import io.stave.service.KeyValueService.Page;
 import io.stave.service.KeyValueService.Upload;
 import io.stave.service.Namespace;
+import io.stave.service.Result;
 import io.stave.service.ServiceException;
 import io.stave.service.ServiceException.Reason;
 import io.stave.service.ShardInfo;
@@ -29,6 +34,7 @@ import io.stave.service.Slots;
 import io.stave.service.Transaction;
 import io.stave.service.Value;
 import java.io.IOException;
+import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
@@ -93,11 +99,19 @@ class ShardsTest extends TestNodes {
     void otherNodesReadManyPiecesOfLongValuesAtOnce() throws Exception {
         upload(key("pieces"), new byte[2 * Value.CHUNK_LENGTH]);
         Value found = nodes.get(0).get(key("pieces"), Consistency.QUORUM).join();
-        ByteString request = ByteString.copyFrom(new byte[] {(byte) Consistency.ONE.ordinal()})
+        ByteBuffer header = ByteBuffer.allocate(7)
+                .put(ShardClient.FORM)
+                .putInt(GroupContext.HOME)
+                .put(ShardClient.QUESTION)
+                .put((byte) Consistency.ONE.ordinal())
+                .flip();
+        ByteString request = ByteString.copyFrom(header)
                 .concat(ByteString.copyFrom(new Question.Piece(found, Value.CHUNK_LENGTH, 5).encode()));
+        Shards shards = nodes.get(0).shards();
+        ShardService service = new ShardService(shards.home(), shards::local, shards.messenger());
         List<CompletableFuture<ByteString>> pieces = new ArrayList<>();
         for (int i = 0; i < 100; i++) {
-            pieces.add(nodes.get(0).shards().home().reply(ShardClient.QUESTION, request));
+            pieces.add(service.reply(request));
         }
         for (CompletableFuture<ByteString> piece : pieces) {
             assertEquals(1 + Integer.BYTES + 5, piece.get(1, TimeUnit.MINUTES).size());
@@ -204,6 +218,21 @@ class ShardsTest extends TestNodes {
         assertEquals(count, nodes.get(0).clear(Namespace.DEFAULT).join());
     }
 
+    @Test
+    void whatHasNothingToDoWithEachOtherIsCarriedOutInAllShards() throws Exception {
+        divideOnce();
+        List<Command> adds = new ArrayList<>();
+        for (int i = 0; i < 100; i++) {
+            adds.add(new Add(key("each" + i), i));
+        }
+        List<Result> sums =
+                nodes.get(0).executeEach(adds, Consistency.QUORUM).join().results();
+        for (int i = 0; i < 100; i++) {
+            assertEquals(i, sums.get(i).number());
+            assertEquals(i + 1, run(0, new Add(key("each" + i), 1)));
+        }
+    }
+
     private void upload(Key key, byte[] value) {
         try (Upload upload = nodes.get(0).upload(key, Consistency.QUORUM)) {
             for (int from = 0; from < value.length; from += Value.CHUNK_LENGTH) {
@@ -230,8 +259,20 @@ class ShardsTest extends TestNodes {
                 until(() -> client.replicas(last) < 0);
             }
             until(() -> isSettled(3));
-            nodes.remove(3).close();
+            try (ReplicatedStore removed = nodes.remove(3)) {
+                until(() -> refuses(removed));
+            }
         });
+    }
+
+    /** A node that was removed passes nothing on. */
+    private static boolean refuses(ReplicatedStore node) {
+        try {
+            Value unused = node.get(key("a"), Consistency.QUORUM).join();
+            return false;
+        } catch (CompletionException | ServiceException e) {
+            return true;
+        }
     }
 
     /** Whether each shard has three replicas, and so many nodes have some. */

@@ -5,19 +5,28 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNotNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import com.alipay.sofa.jraft.entity.LogId;
+import com.alipay.sofa.jraft.entity.PeerId;
+import com.alipay.sofa.jraft.util.Endpoint;
 import com.google.protobuf.Struct;
 import io.stave.cluster.control.Recovery;
+import io.stave.cluster.group.Comparison.Result;
+import io.stave.cluster.route.ShardState;
 import io.stave.cluster.wire.Control;
 import io.stave.cluster.wire.Fields;
+import io.stave.cluster.wire.Link;
 import io.stave.service.Command;
 import io.stave.service.Command.Add;
 import io.stave.service.Command.Put;
 import io.stave.service.Command.SetExpiry;
 import io.stave.service.Condition;
 import io.stave.service.KeyValueService.Consistency;
+import io.stave.service.Result.Status;
 import io.stave.service.Transaction;
+import io.stave.service.Transaction.Outcome;
 import io.stave.service.Value;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -56,6 +65,22 @@ class SingleNodeTest extends TestNodes {
         assertTrue(put() > 1L << 40);
     }
 
+    private static List<ShardState> led(long logTime) {
+        PeerId leader = new PeerId("10.0.0.2", 7380);
+        return List.of(new ShardState(
+                9, leader, true, 1, List.of(), List.of(), new LogId(), logTime, 0, 0, "", false, new Result(0, "")));
+    }
+
+    /** Or a write that this node has taken alone would count as older than all others, and be refused. */
+    @Test
+    void aLeaderOfTheFirstReleaseDoesNotSayWhatTimeItIs() {
+        Endpoint node = new Endpoint("10.0.0.2", 7380);
+        nodes.get(0).shards().replicas(Map.of(node, led(0)));
+        assertEquals(0, nodes.get(0).shards().logTime(9));
+        nodes.get(0).shards().replicas(Map.of(node, led(5_000)));
+        assertEquals(5_000 - Link.LEEWAY_MILLIS, nodes.get(0).shards().logTime(9));
+    }
+
     private static final long HOUR = TimeUnit.HOURS.toMillis(1);
 
     private void put(String key, long expiry) {
@@ -91,5 +116,16 @@ class SingleNodeTest extends TestNodes {
         assertNotNull(get("hour"));
         assertTrue(get("soon") == null, "what has expired stays so");
         ahead = 0;
+    }
+
+    /** No entry of the log has said yet that time has gone on. */
+    @Test
+    void transactionsDoNotReadWhatHasExpiredThoughNobodyWrites() {
+        until(() -> nodes.get(0).takesHandOffs()); // Then lifetimes are in the log.
+        put("lock", Command.in(HOUR));
+        nanosAhead += TimeUnit.HOURS.toNanos(2);
+        Transaction read = Transaction.of(new Command.Get(key("lock")));
+        Outcome outcome = nodes.get(0).execute(read, Consistency.QUORUM).join();
+        assertEquals(Status.ABSENT, outcome.result().status());
     }
 }

@@ -16,6 +16,7 @@ class GuideExamplesTest {
             import io.micrometer.core.instrument.*;
             import io.micrometer.core.instrument.simple.*;
             import io.stave.*;
+            import io.stave.cache.*;
             import io.stave.metrics.*;
             import java.io.*;
             import java.nio.*;
@@ -24,6 +25,10 @@ class GuideExamplesTest {
             import java.time.*;
             import java.util.*;
             import java.util.concurrent.*;
+            import org.springframework.boot.health.contributor.*;
+            import org.springframework.cache.*;
+            import org.springframework.cache.annotation.*;
+            import org.springframework.context.annotation.*;
             import org.springframework.stereotype.*;
 
             class Guide {
@@ -33,6 +38,7 @@ class GuideExamplesTest {
                 static InputStream inputStream = new ByteArrayInputStream(new byte[5000]);
                 static WritableByteChannel channel = Channels.newChannel(OutputStream.nullOutputStream());
                 static ByteBuffer firstChunk = ByteBuffer.allocate(512), secondChunk = ByteBuffer.allocate(9);
+                static Duration wait = Duration.ZERO;
                 static MeterRegistry registry = new SimpleMeterRegistry();
 
                 /** As much of Jackson as the guide uses; the build has no other use for it. */

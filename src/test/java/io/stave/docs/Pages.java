@@ -24,6 +24,8 @@ final class Pages {
     private static final Pattern FENCE = Pattern.compile("^```(.*)$");
     private static final Pattern INLINE_CODE = Pattern.compile("`([^`]+)`");
 
+    private static final Pattern VERSION = Pattern.compile("<artifactId>stave</artifactId>\\s*<version>([^<]+)");
+
     private Pages() {}
 
     /** A fenced block: the word behind the fence, and its lines. */
@@ -120,6 +122,13 @@ final class Pages {
         }
         assertTrue(open == null, path + ": a fenced block is not closed");
         return new Page(path, prose.toString(), List.copyOf(blocks));
+    }
+
+    /** The version that the pom builds. */
+    static String version() {
+        Matcher version = VERSION.matcher(text(root().resolve("pom.xml")));
+        assertTrue(version.find(), "pom.xml has no version");
+        return version.group(1);
     }
 
     static String text(Path file) {

@@ -55,12 +55,16 @@ class PagesTest {
             "java.util.zip",
             "org.jspecify.annotations");
 
-    /** Headers of HTTP, and types younger than the oldest JDK these tests run on. */
+    /** Headers of HTTP, an annotation of Spring, and types younger than the oldest JDK these tests run on. */
     private static final Set<String> FOREIGN =
-            Set.of("ETag", "Bearer", "Allow", "Host", "Origin", "Arena", "MemorySegment");
+            Set.of("Cacheable", "ETag", "Bearer", "Allow", "Host", "Origin", "Arena", "MemorySegment");
+
+    /** In the name of a file, or as a dependency. */
+    private static final Pattern VERSION = Pattern.compile(
+            "(?:stave[-_:]|<artifactId>stave</artifactId>\\s*<version>)(\\d+\\.\\d+\\.\\d+(?:[-~][A-Z]+)?)");
 
     private static final Set<String> PHASES =
-            Set.of("clean", "compile", "test-compile", "test", "package", "verify", "install");
+            Set.of("clean", "compile", "test-compile", "test", "package", "verify", "install", "deploy");
 
     @Test
     void everyLinkLeadsSomewhere() {
@@ -237,6 +241,23 @@ class PagesTest {
                 && (pom.contains("<artifactId>maven-" + prefix + "-plugin</artifactId>")
                         || pom.contains("<artifactId>" + prefix + "-maven-plugin</artifactId>"));
         return known ? "" : "no goal " + goal;
+    }
+
+    @Test
+    void everyPageNamesTheVersionThatIsBuilt() {
+        List<String> others = new ArrayList<>();
+        int checked = 0;
+        for (Page page : Pages.all()) {
+            Matcher version = VERSION.matcher(Pages.text(page.path()));
+            while (version.find()) {
+                checked++;
+                if (!version.group(1).replace('~', '-').equals(Pages.version())) {
+                    others.add(page + ": " + version.group());
+                }
+            }
+        }
+        assertEquals(List.of(), others);
+        assertTrue(checked > 5, "only " + checked + " versions were found");
     }
 
     @Test

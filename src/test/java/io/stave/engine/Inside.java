@@ -2,9 +2,11 @@ package io.stave.engine;
 
 import io.stave.CheckpointReport;
 import io.stave.Stave;
+import io.stave.engine.changes.StoreChanges;
 import io.stave.engine.log.PeriodicSync;
 import io.stave.engine.merge.BackgroundMerge;
 import io.stave.io.StoreDirectory;
+import java.util.function.LongSupplier;
 
 /** Reaches into an open store, for what no caller can do. */
 public final class Inside {
@@ -23,6 +25,28 @@ public final class Inside {
     /** What forces when no writer does, for a store that runs inline, where no time passes. */
     public static PeriodicSync periodicSync(Stave store) {
         return components(store).periodicSync;
+    }
+
+    /** What a cursor over the changes needs, for one that looks for few at a time. */
+    public static StoreChanges.Store changes(Stave store) {
+        return components(store).changes;
+    }
+
+    /** The same, with something done each time after it was read how far the store has come. */
+    public static StoreChanges.Store changes(Stave store, Runnable behindVersion) {
+        StoreComponents parts = components(store);
+        LongSupplier published = () -> {
+            long now = parts.snapshots.published();
+            behindVersion.run();
+            return now;
+        };
+        return new StoreChanges.Store(
+                parts.manifestEditor.storeId(),
+                new OwnChanges(parts.reads, published, parts.log, parts.manifestEditor, parts.news, parts.health),
+                parts.reads,
+                parts.changes.hash(),
+                parts.changes.blobs(),
+                parts.events);
     }
 
     /** Takes a checkpoint in any kind of directory, which the caller closes. */

@@ -2,6 +2,7 @@ package io.stave.hint;
 
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -9,6 +10,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.stave.io.SimulatedDirectory;
 import java.io.IOException;
 import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -20,6 +22,7 @@ import java.util.NavigableMap;
 import java.util.Objects;
 import java.util.Random;
 import java.util.TreeMap;
+import java.util.function.Supplier;
 import org.junit.jupiter.api.Test;
 
 /** A sorted hint is read from any key on, in both directions, as a map that is sorted by unsigned bytes. */
@@ -80,18 +83,39 @@ class SortedHintTest {
         }
     }
 
+    /** Keys that differ only behind what the index has of them, or just within that. */
+    private byte[] anyLongKey() {
+        byte[] key = new byte[HintIndex.MOST_KEY - 3 + random.nextInt(500)];
+        Arrays.fill(key, (byte) 'k');
+        key[0] = (byte) (1 + random.nextInt(3));
+        for (int i = 0; i < 4; i++) {
+            key[HintIndex.MOST_KEY - 5 + random.nextInt(key.length - HintIndex.MOST_KEY + 5)]++;
+        }
+        return key;
+    }
+
     @Test
     void runIsReadFromAnyKeyOn() throws Exception {
+        assertReadFromAnyKeyOn(this::anyKey);
+    }
+
+    @Test
+    void runOfLongKeysThatBeginAlikeIsReadFromAnyKeyOn() throws Exception {
+        assertReadFromAnyKeyOn(this::anyLongKey);
+    }
+
+    private void assertReadFromAnyKeyOn(Supplier<byte[]> anyKey) throws Exception {
         for (int i = 1; i <= 5000; i++) {
-            keys.put(anyKey(), (long) i);
+            keys.put(anyKey.get(), (long) i);
         }
         write();
         for (boolean keepOpen : new boolean[] {true, false}) {
             try (SortedHint hint = open(keepOpen)) {
                 assertEquals(1, hint.runs());
+                hint.verify();
                 SortedHint.Walk walk = hint.walk(0);
                 for (int i = 0; i < 100; i++) {
-                    byte[] bound = i == 0 ? new byte[0] : anyKey();
+                    byte[] bound = i == 0 ? new byte[0] : anyKey.get();
                     assertShows(keys.tailMap(bound, true), walk, walk.seek(bound, null, false));
                     assertShows(keys.headMap(bound, false).descendingMap(), walk, walk.seek(new byte[0], bound, true));
                 }
@@ -99,6 +123,76 @@ class SortedHintTest {
             }
         }
         assertEquals(List.of(), directory.leaks());
+    }
+
+    /** Who merges many runs has as many walks. */
+    @Test
+    void walkOverLongKeysHoldsNoneOfThem() throws Exception {
+        for (int i = 1; i <= 20; i++) {
+            byte[] key = new byte[60_000];
+            key[key.length - 1] = (byte) i;
+            keys.put(key, (long) i);
+        }
+        write();
+        try (SortedHint hint = open(true)) {
+            SortedHint.Walk walk = hint.walk(0);
+            HintCursor entry = walk.seek(new byte[0], null, false);
+            for (byte[] key : keys.keySet()) {
+                int from = Objects.requireNonNull(entry).keyPosition();
+                assertFalse(walk.holdsBlock());
+                LongBlocks.forget(hint);
+                assertArrayEquals(key, Arrays.copyOfRange(walk.bytes(), from, from + key.length));
+                entry = walk.next();
+            }
+        }
+    }
+
+    /** Of long keys the index has a beginning for each 16 KiB or more. */
+    @Test
+    void indexIsSmallHoweverLongKeysAre() throws Exception {
+        for (int length : new int[] {300, 4_000, 20_000, 65_535}) {
+            keys.clear();
+            for (int i = 0; i < 8_000_000 / length; i++) {
+                byte[] key = new byte[length];
+                ByteBuffer.wrap(key).putInt(length - Integer.BYTES, i);
+                keys.put(key, i + 1L);
+            }
+            write();
+            try (HintReader reader = HintEntry.open(directory)) {
+                int index = Objects.requireNonNull(reader.index()).length();
+                assertTrue(index < 8_000_000 / 50, index + " bytes for keys of " + length);
+            }
+            directory.delete(HintFile.name(HintEntry.SEGMENT));
+        }
+    }
+
+    /** Releases that do not know shortened keys refuse such a hint, and read the segment. */
+    @Test
+    void onlyShortenedKeysNeedANewerVersion() throws Exception {
+        for (int length : new int[] {HintIndex.MOST_KEY, HintIndex.MOST_KEY + 1}) {
+            keys.clear();
+            keys.put(new byte[length], 1L);
+            write();
+            int version =
+                    HintHeader.read(directory, HintFile.name(HintEntry.SEGMENT)).version();
+            assertEquals(length > HintIndex.MOST_KEY ? 5 : 3, version);
+            directory.delete(HintFile.name(HintEntry.SEGMENT));
+        }
+    }
+
+    /** The file has whole keys in its index: {@code k} 300 times, then a number of three digits up to 199. */
+    @Test
+    void indexWithWholeKeysOfAnOlderReleaseIsRead() throws Exception {
+        byte[] golden = Files.readAllBytes(Path.of("hints/golden-v3-long-keys.hint"));
+        directory.damage(HintFile.name(HintEntry.SEGMENT), golden);
+        try (SortedHint hint = open(true)) {
+            hint.verify();
+            for (int i = 0; i < 200; i++) {
+                byte[] key = ("k".repeat(300) + String.format("%03d", i)).getBytes(StandardCharsets.US_ASCII);
+                HintCursor found = hint.walk(0).seek(key, null, false);
+                assertArrayEquals(key, Objects.requireNonNull(found).key());
+            }
+        }
     }
 
     /** What does not fit into the memory for sorting begins another run. */

@@ -25,6 +25,9 @@ import java.util.List;
  *
  * Lines that start with {@code #} outside the code are comments. Those without {@code tried} are tried before a
  * release.
+ *
+ * <p>The list of {@link SeededBugs} has the same form, with {@code breaks} and a promise. Only simulations are named
+ * there as {@code convicted by}, for tests of whole clusters are to find them.
  */
 final class Mutants {
 
@@ -37,6 +40,16 @@ final class Mutants {
         List<Mutant> mutants = new ArrayList<>();
         LISTS.forEach(list -> mutants.addAll(read(list + ".txt")));
         return mutants;
+    }
+
+    /** Bugs for tests of whole clusters, see {@link SeededBugs}. */
+    static List<Mutant> seeded() {
+        return read("seeded.txt");
+    }
+
+    /** Those that the simulations of a cluster have to notice, see {@link SimulationMutationCheck}. */
+    static List<Mutant> simulated() {
+        return read("simulated.txt");
     }
 
     private static List<Mutant> read(String list) {
@@ -68,8 +81,16 @@ final class Mutants {
                 field(entry, "in: "),
                 code(entry.subList(replace + 1, with)),
                 code(entry.subList(with + 1, entry.size())),
-                List.of(field(entry, "convicted by: ").split(", ")),
+                tests(entry),
                 entry.subList(0, replace).contains("tried: in every build"));
+    }
+
+    /** None where a promise is named instead. */
+    private static List<String> tests(List<String> entry) {
+        return entry.stream().noneMatch(line -> line.startsWith("convicted by: "))
+                        && entry.stream().anyMatch(line -> line.startsWith("breaks: "))
+                ? List.of()
+                : List.of(field(entry, "convicted by: ").split(", "));
     }
 
     private static String field(List<String> entry, String name) {

@@ -9,12 +9,18 @@ import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
-/** The list of mutants fits the code, in every build; whether they are convicted, {@link MutationCheck} finds out. */
+/**
+ * The lists of mutants and of seeded bugs fit the code, in every build. Whether mutants are convicted,
+ * {@link MutationCheck} finds out.
+ */
 class MutantsTest {
 
-    private static final List<Mutant> MUTANTS = Mutants.all();
+    private static final List<Mutant> MUTANTS = Stream.of(Mutants.all(), Mutants.seeded(), Mutants.simulated())
+            .flatMap(List::stream)
+            .toList();
 
     @Test
     void everyMutantChangesOnePlaceInTheCode() throws IOException {

@@ -56,6 +56,11 @@ class MutationCheck {
         return 600;
     }
 
+    /** All that may be tried. */
+    List<Mutant> mutants() {
+        return Mutants.all();
+    }
+
     /** Whether a mutant is tried. */
     boolean chooses(Mutant mutant) {
         return CHOSEN.matcher(mutant.name()).find();
@@ -63,7 +68,7 @@ class MutationCheck {
 
     @TestFactory
     Stream<DynamicTest> everyMutantIsConvicted() {
-        List<Mutant> mutants = Mutants.all().stream().filter(this::chooses).toList();
+        List<Mutant> mutants = mutants().stream().filter(this::chooses).toList();
         TreeSet<String> tests = new TreeSet<>();
         mutants.forEach(mutant -> tests.addAll(mutant.tests()));
         Stream<DynamicTest> control = Stream.of(DynamicTest.dynamicTest(

@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.stave.Durability;
 import io.stave.cluster.node.HandOffStore;
 import io.stave.io.WatchedFileSystem;
+import io.stave.replica.local.LocalStore;
 import io.stave.service.Command.Put;
 import io.stave.service.HandOff;
 import io.stave.service.Key;
@@ -51,9 +52,9 @@ class ForcesTest {
     @Test
     void aNodeForcesWhatItKeepsForTheCluster() {
         try (HandOffStore store = new HandOffStore(files.watched(directory.resolve("kept")))) {
-            store.take("a:1:2", new HandOff(PUT, 1, 1));
+            store.take("a:1:2", new HandOff(PUT, 1, 1, 1));
             boolean unused = isForced();
-            store.take("a:1:2", new HandOff(PUT, 2, 2));
+            store.take("a:1:2", new HandOff(PUT, 2, 2, 2));
             assertTrue(isForced());
         }
     }

@@ -10,6 +10,8 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.stave.cluster.node.HandOffStore;
 import io.stave.cluster.node.HandOffStore.Item;
+import io.stave.replica.form.Answer;
+import io.stave.replica.form.TransactionForm;
 import io.stave.service.Command;
 import io.stave.service.Command.Delete;
 import io.stave.service.Command.Get;
@@ -25,6 +27,7 @@ import io.stave.service.ServiceException;
 import io.stave.service.ServiceException.Reason;
 import io.stave.service.Slots;
 import io.stave.service.Transaction;
+import io.stave.service.Transaction.Idempotency;
 import io.stave.service.Transaction.Requirement;
 import io.stave.service.Value;
 import java.io.IOException;
@@ -34,6 +37,8 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
@@ -56,6 +61,9 @@ class HandOffTest {
     private Replica replica;
     private int notes = ALL;
 
+    /** The last one at each time. */
+    private final TreeMap<Long, Long> versions = new TreeMap<>(Map.of(Long.MIN_VALUE, 0L));
+
     @BeforeEach
     void open() {
         replica = new Replica(directory.resolve("data"), unused -> new CompletableFuture<>(), Runnable::run);
@@ -67,12 +75,17 @@ class HandOffTest {
     }
 
     /** Has the log bring something so many milliseconds after the start. */
-    private Result at(long time, Transaction transaction) {
+    private Answer bring(long time, Transaction transaction) {
         byte[] entry = TransactionForm.encode(transaction);
         TransactionForm.stamp(entry, START + time, notes);
         Answer answer = replica.apply(replica.applied() + 1, ByteBuffer.wrap(entry));
         replica.commit();
-        return answer.get().result();
+        versions.put(time, replica.applied());
+        return answer;
+    }
+
+    private Result at(long time, Transaction transaction) {
+        return bring(time, transaction).get().result();
     }
 
     private Result at(long time, Command command) {
@@ -87,8 +100,10 @@ class HandOffTest {
         return put(value, Value.NEVER, Condition.NONE);
     }
 
-    private static HandOff handOff(long taken, Command write) {
-        return new HandOff(write, START + taken, START + taken - 10);
+    /** A write of a node that has known all up to ten milliseconds before. */
+    private HandOff handOff(long taken, Command write) {
+        long known = versions.floorEntry(taken - 10).getValue();
+        return new HandOff(write, START + taken, START + taken - 10, known);
     }
 
     private static void refused(Refusal expected, Result result) {
@@ -147,6 +162,9 @@ class HandOffTest {
         refused(Refusal.CONDITIONAL, at(50, handOff(45, new Delete(KEY))));
         at(51, put("log"));
         assertTrue(at(60, handOff(55, put("late"))).done(), "what was put under a condition is gone");
+        at(70, put("lock", START + 80, Condition.PRESENT));
+        at(71, new SetExpiry(KEY, START + 100, SetExpiry.When.ALWAYS));
+        refused(Refusal.CONDITIONAL, at(90, handOff(79, put("late"))));
     }
 
     @Test
@@ -182,7 +200,7 @@ class HandOffTest {
         assertEquals(1, replica.stats().keys(), "how far the log is applied");
     }
 
-    /** What is noted about other keys belongs to the shard that has them. */
+    /** What is noted about a key that has moved, about other keys, or of later requests is no part of a new shard. */
     @Test
     void shardsThatWereMadeLateAreEqual() {
         int slot = Slots.of(KEY);
@@ -197,7 +215,9 @@ class HandOffTest {
         at(3, new Command.Divide(7, given, List.of("a:1:2")));
         List<String> digests = new ArrayList<>();
         for (int time = 4; time < 6; time++) {
-            at(time, new Delete(stays));
+            Idempotency once = new Idempotency(Namespace.DEFAULT, new byte[] {(byte) time}, new byte[32]);
+            at(time, new Transaction(List.of(new Delete(stays)), List.of(), false, once));
+            Answer noted = bring(time, Transaction.of(new Put(KEY.due(), new byte[] {(byte) time})));
             Path copy = directory.resolve("copy" + time);
             replica.checkpoint(copy);
             ReplicaState.inherit(copy, replica.offspring().get(0));
@@ -206,6 +226,41 @@ class HandOffTest {
             }
         }
         assertEquals(digests.get(0), digests.get(1));
+    }
+
+    /** The time of the log stands still while a write waits, and the next entry has the same. */
+    @Test
+    void aWriteGivesWayToWhatCameAtTheTimeOfTheLastEntryThatItsNodeKnew() {
+        at(10, put("known"));
+        HandOff late = replica.handOff(put("late"), START + 10);
+        HandOff other = replica.handOff(new Put(OTHER, new byte[1]), START + 10);
+        at(10, put("next"));
+        refused(Refusal.OLDER, at(20, late));
+        assertTrue(at(21, other).done());
+        assertTrue(at(22, replica.handOff(put("later"), START + 21)).done(), "the node knew of all that was there");
+    }
+
+    /** While nobody led, its node has counted on, and the log has not. */
+    @Test
+    void aWriteWithAnUnsureTimeGivesWayToAllThatItsNodeDidNotKnowOf() {
+        at(10, put("known"));
+        HandOff first = replica.handOff(put("first"), START + 30);
+        HandOff unsure = new HandOff(put("unsure"), START + 40, first.since(), first.known(), false);
+        assertTrue(at(50, unsure).done());
+        refused(Refusal.OLDER, at(51, first)); // another node brings it, which has a copy
+        at(52, put("next"));
+        refused(Refusal.OLDER, at(60, new HandOff(put("late"), START + 55, first.since(), first.known(), false)));
+        refused(Refusal.LATE, at(11 + HandOff.REMEMBERED_MILLIS, unsure));
+    }
+
+    /** Another shard has it, whose log may say that it is earlier. */
+    @Test
+    void aNodeKnowsNothingOfAKeyThatHasMoved() {
+        at(10, put("known"));
+        at(11, new Command.Divide(7, Slots.ALL, List.of("a:1:2")));
+        HandOff late = replica.handOff(put("late"), START + 12);
+        assertEquals(0, late.known());
+        assertTrue(late.since() <= START - HandOff.REMEMBERED_MILLIS / 4, "not since it was divided");
     }
 
     @Test

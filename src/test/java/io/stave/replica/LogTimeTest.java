@@ -1,9 +1,12 @@
 package io.stave.replica;
 
+import static java.nio.charset.StandardCharsets.US_ASCII;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNotNull;
 import static org.junit.jupiter.api.Assertions.assertNull;
 
+import io.stave.replica.form.Answer;
+import io.stave.replica.form.TransactionForm;
 import io.stave.service.Command;
 import io.stave.service.Command.Delete;
 import io.stave.service.Command.Get;
@@ -13,9 +16,13 @@ import io.stave.service.Key;
 import io.stave.service.Namespace;
 import io.stave.service.Result;
 import io.stave.service.Result.Status;
+import io.stave.service.Times;
 import io.stave.service.Transaction;
+import io.stave.service.Value;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -42,11 +49,47 @@ class LogTimeTest {
         try (Replica replica = new Replica(directory, unused -> new CompletableFuture<>(), Runnable::run)) {
             Result unused = apply(replica, 1_000, new Put(KEY, new byte[1], null, 2_000, Condition.NONE, false));
             assertNotNull(replica.get(KEY), "though the machine's clock is far beyond");
+            Transaction read = Transaction.of(new Get(KEY));
+            assertNull(replica.get(read, 2_000).result().value(), "who reads knows that the log is behind");
             Result unusedToo = apply(replica, 2_000, new Get(OTHER));
             assertNull(replica.get(KEY));
             assertEquals(Status.ABSENT, apply(replica, 1_500, new Delete(KEY)).status());
             assertEquals(2_000, replica.time());
             assertNull(replica.get(KEY));
+        }
+    }
+
+    /** Else it would take a key away that somebody has made to stay. */
+    @Test
+    void aTimeOfDayIsFollowedAsLongAsTheKeyHasThatExpiry() {
+        Due due = new Due(KEY, 9_000, 5_000);
+        Times corrected = new Times(1_000, 1_000);
+        Value same = Value.of(new byte[1], null, 1, 5_000, 7);
+        assertEquals(KEY, due.follow(same, corrected).commands().get(0).key());
+        Value stays = Value.of(new byte[1], null, 1, Value.NEVER, 8);
+        assertEquals(
+                List.of(new Delete(KEY.due())), due.follow(stays, corrected).commands());
+    }
+
+    /** There may be millions, for which there would be no memory at a time. */
+    @Test
+    void keysFollowTheTimeOfDaySomeAtATime() {
+        List<Command> records = new ArrayList<>();
+        for (int i = 0; i < Due.TOGETHER + 5; i++) {
+            Key key = Key.of(Namespace.DEFAULT, Integer.toString(i).getBytes(US_ASCII));
+            records.add(new Put(key.due(), new byte[2 * Long.BYTES]));
+        }
+        try (Replica replica = new Replica(directory, unused -> new CompletableFuture<>(), Runnable::run)) {
+            byte[] entry = TransactionForm.encode(new Transaction(records, List.of(), false, null));
+            TransactionForm.stamp(entry, 1_000);
+            Answer unused = replica.apply(1, ByteBuffer.wrap(entry));
+            replica.commit();
+            Due.Corrections first = replica.correct(1_000, Due.beginning());
+            assertEquals(Due.TOGETHER, first.changes().size());
+            assertNotNull(first.last());
+            Due.Corrections rest = replica.correct(1_000, first.last());
+            assertEquals(5, rest.changes().size());
+            assertNull(rest.last());
         }
     }
 }

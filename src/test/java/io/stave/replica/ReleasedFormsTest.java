@@ -8,6 +8,9 @@ import io.stave.Entry;
 import io.stave.Range;
 import io.stave.Stave;
 import io.stave.cluster.node.HandOffStore.Item;
+import io.stave.replica.form.Answer;
+import io.stave.replica.form.StoredForm;
+import io.stave.replica.form.TransactionForm;
 import io.stave.service.Command;
 import io.stave.service.Command.Add;
 import io.stave.service.Command.AddChunk;
@@ -25,6 +28,12 @@ import io.stave.service.Command.SetExpiry;
 import io.stave.service.Command.SetRange;
 import io.stave.service.Condition;
 import io.stave.service.HandOff;
+import io.stave.service.Hash;
+import io.stave.service.Hash.Field;
+import io.stave.service.HashCommand.AddDecimalToField;
+import io.stave.service.HashCommand.AddToField;
+import io.stave.service.HashCommand.DeleteFields;
+import io.stave.service.HashCommand.SetFields;
 import io.stave.service.Key;
 import io.stave.service.Namespace;
 import io.stave.service.Result;
@@ -54,6 +63,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.UnaryOperator;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -78,7 +88,7 @@ class ReleasedFormsTest {
             "a:1:2",
             "why",
             new Transaction(
-                    List.of(new HandOff(new Delete(K), TIME, TIME - 1)),
+                    List.of(new HandOff(new Delete(K), TIME, TIME - 1, 7)),
                     List.of(),
                     false,
                     new Idempotency(Namespace.DEFAULT, new byte[9], new byte[32])));
@@ -137,9 +147,14 @@ class ReleasedFormsTest {
         all.put("copy", new Copy(K, L, true, false));
         all.put("add chunk", new AddChunk(K, 7, 2, bytes("ab")));
         all.put("drop chunks", new DropChunks(K, 7));
-        all.put("hand off", new HandOff(new Put(K, bytes("v")), TIME, TIME - 1));
+        all.put("hand off", new HandOff(new Put(K, bytes("v")), TIME, TIME - 1, 7, false));
         all.put("divide", new Divide(7, new Slots(8192, 16384), List.of("a:1:2", "b:1:3")));
         all.put("raise versions", new RaiseVersions(3));
+        Field field = new Field(bytes("f"), bytes("v"));
+        all.put("set fields", new SetFields(K, true, List.of(field, new Field(bytes(""), bytes("")))));
+        all.put("delete fields", new DeleteFields(K, List.of(bytes("f"), bytes(""))));
+        all.put("add to field", new AddToField(K, bytes("f"), -1));
+        all.put("add decimal to field", new AddDecimalToField(K, bytes("f"), new BigDecimal("1.50")));
         return all;
     }
 
@@ -160,9 +175,13 @@ class ReleasedFormsTest {
         commands()
                 .forEach((name, command) ->
                         check("entry " + name, entry(Transaction.of(command)), ReleasedFormsTest::entryAgain));
+        check(
+                "entry put hash",
+                entry(Transaction.of(new Put(K, Hash.of(List.of(new Field(bytes("f"), bytes("v")))), TIME))),
+                ReleasedFormsTest::entryAgain);
         Set<Class<?>> shown =
                 commands().values().stream().map(Command::getClass).collect(toSet());
-        assertEquals(Set.of(Command.class.getPermittedSubclasses()), shown);
+        assertEquals(kinds(Command.class).collect(toSet()), shown);
         check(
                 "entry with all there is",
                 entry(new Transaction(
@@ -171,6 +190,12 @@ class ReleasedFormsTest {
                         true,
                         new Idempotency(Namespace.of("n"), bytes("id"), new byte[32]))),
                 ReleasedFormsTest::entryAgain);
+    }
+
+    private static Stream<Class<?>> kinds(Class<?> commands) {
+        return commands.isSealed()
+                ? Stream.of(commands.getPermittedSubclasses()).flatMap(ReleasedFormsTest::kinds)
+                : Stream.of(commands);
     }
 
     @Test
@@ -205,6 +230,14 @@ class ReleasedFormsTest {
                 "value under a condition",
                 value(conditional, 0),
                 bytes -> value(StoredForm.decode(ByteBuffer.wrap(bytes), 7), 0));
+        Field longer = new Field(bytes("name"), bytes("x".repeat(130)));
+        Hash fields = Hash.of(List.of(new Field(bytes("f"), bytes("v")), new Field(bytes(""), bytes("")), longer));
+        Value hash = Value.of(Value.Type.HASH, fields.bytes(), null, TIME, TIME + 1, 7);
+        check("value hash", value(hash, 7), bytes -> {
+            Value value = StoredForm.decode(ByteBuffer.wrap(bytes), 0);
+            assertEquals(3, Hash.of(value).size());
+            return value(value, value.version());
+        });
         check("value", value(plain, 0), bytes -> value(StoredForm.decode(ByteBuffer.wrap(bytes), 7), 0));
         check("value long", value(chunks, 0), bytes -> value(StoredForm.decode(ByteBuffer.wrap(bytes), 7), 0));
         check("value with all there is", value(all, 7), bytes -> {

@@ -8,7 +8,12 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.stave.Durability;
+import io.stave.Stave;
 import io.stave.StoreListener;
+import io.stave.cluster.route.Question;
+import io.stave.replica.form.Answer;
+import io.stave.replica.form.TransactionForm;
+import io.stave.replica.local.LocalStore;
 import io.stave.service.Command;
 import io.stave.service.Command.Add;
 import io.stave.service.Command.AddChunk;
@@ -16,8 +21,10 @@ import io.stave.service.Command.Append;
 import io.stave.service.Command.Copy;
 import io.stave.service.Command.Delete;
 import io.stave.service.Command.Divide;
+import io.stave.service.Command.DropChunks;
 import io.stave.service.Command.Get;
 import io.stave.service.Command.Put;
+import io.stave.service.Command.PutNew;
 import io.stave.service.Command.RaiseVersions;
 import io.stave.service.Command.SetExpiry;
 import io.stave.service.Command.SetRange;
@@ -49,6 +56,7 @@ import java.util.Map;
 import java.util.Random;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.function.Executable;
@@ -186,6 +194,7 @@ class ReplicaTest {
                             .result()
                             .status());
             replica.skipTo(50);
+            replica.skipTo(49);
             assertEquals(50, replica.applied());
         }
     }
@@ -341,6 +350,56 @@ class ReplicaTest {
         }
     }
 
+    /** The others can read it, and would go on with another value than this one. */
+    @Test
+    void aReplicaStopsAtAValueThatItCannotRead() {
+        try (Replica replica = open("one")) {
+            apply(replica, 1, 1, new Put(KEY, new byte[1]));
+        }
+        try (Stave store = Stave.open(directory.resolve("one"))) {
+            long unused = store.put(KEY.stored(), new byte[] {99});
+        }
+        try (Replica replica = open("one")) {
+            assertThrows(ServiceException.class, () -> apply(replica, 2, 1, new Append(KEY, new byte[1])));
+        }
+    }
+
+    /** Replicas commit at other entries, and until then the clock of their store stands still. */
+    @Test
+    void aLockThatHasExpiredIsFreeHoweverBatchesAreCut() {
+        for (boolean together : new boolean[] {false, true}) {
+            try (Replica replica = open("together " + together)) {
+                Put lock = new Put(KEY, new byte[1], null, 5, Condition.NONE, false);
+                Answer unused = replica.apply(1, ByteBuffer.wrap(entry(1, Transaction.of(lock))));
+                if (!together) {
+                    replica.commit();
+                }
+                PutNew next = new PutNew(List.of(new Put(KEY, new byte[2])));
+                assertTrue(apply(replica, 2, 5, next).get().result().done());
+            }
+        }
+    }
+
+    /** Else a key would have a value that nobody can read, or lose the one that it has. */
+    @Test
+    void piecesAreThereAsLongAsAKeyNamesThemOrMay() {
+        Put naming = new Put(KEY, new byte[0], new Chunks(5, 4), null, Value.NEVER, Condition.NONE, false);
+        try (Replica replica = open("one")) {
+            apply(replica, 1, 1, new AddChunk(KEY, 5, 0, new byte[4]));
+            apply(replica, 2, 1, naming);
+            assertEquals(Status.NOT_DONE, status(replica, 3, new DropChunks(KEY, 5)));
+            apply(replica, 4, 1, new Delete(KEY));
+            assertEquals(Status.DONE, status(replica, 5, new DropChunks(KEY, 5)));
+            assertEquals(Status.NOT_DONE, status(replica, 6, new AddChunk(KEY, 5, 1, new byte[4])));
+            assertEquals(
+                    Reason.UNAVAILABLE, apply(replica, 7, 1, naming).refusal().reason());
+        }
+    }
+
+    private static Status status(Replica replica, long index, Command command) {
+        return apply(replica, index, 1, command).get().result().status();
+    }
+
     /** If the store could not take it, no replica would ever come past it. */
     @Test
     void whatDoesNotFitIntoABatchIsRefused() {
@@ -353,6 +412,7 @@ class ReplicaTest {
             replica.commit();
             assertEquals(Reason.VALUE_TOO_LONG, answer.refusal().reason());
             assertEquals(2, replica.applied());
+            assertEquals(Value.NEVER, replica.get(KEY).expiry(), "nothing of it was done");
         }
     }
 
@@ -424,7 +484,8 @@ class ReplicaTest {
             apply(replica, 1, 1, new Put(KEY, new byte[1]));
             apply(replica, 2, 1, new AddChunk(KEY, 5, 0, new byte[4]));
             apply(replica, 3, 1, new AddChunk(stays, 6, 0, new byte[4]));
-            apply(replica, 4, 1, new Divide(2, new Slots(0, Slots.of(KEY) + 1), List.of("a")));
+            Command divide = new Divide(2, new Slots(0, Slots.of(KEY) + 1), List.of("a"));
+            apply(replica, 4, 1, divide);
             assertEquals(
                     Reason.MOVED,
                     apply(replica, 5, 1, new Put(KEY, new byte[2])).refusal().reason());
@@ -432,11 +493,20 @@ class ReplicaTest {
             assertMoved(() -> replica.get(Transaction.of(new Get(KEY)), 0));
             assertMoved(() -> replica.count(Slots.ALL, Namespace.DEFAULT));
             assertMoved(() -> replica.clear(Slots.ALL, Namespace.DEFAULT));
+            Slots own = replica.slots();
+            assertEquals(
+                    List.of(),
+                    replica.list(own, Namespace.DEFAULT, new byte[0], null, 9, false)
+                            .items());
+            assertEquals(0, replica.count(own, Namespace.DEFAULT));
+            assertEquals(List.of(), replica.namespaces(own));
 
             replica.deleteForeign(() -> {});
             replica.checkpoint(child);
             ReplicaState.inherit(child, replica.offspring().get(0));
-            apply(replica, 6, 1, new Delete(Offspring.key(2)));
+            assertEquals(Status.DONE, status(replica, 6, divide), "whoever asks again goes on");
+            assertEquals(Status.NOT_DONE, status(replica, 7, new Divide(3, Slots.ALL, List.of("a"))));
+            apply(replica, 8, 1, new Delete(Offspring.key(2)));
             replica.deleteForeign(() -> {});
             assertEquals(4, replica.piece(chunk(6), 0, 4).length, "it is being uploaded");
             assertThrows(ServiceException.class, () -> replica.piece(chunk(5), 0, 4));
@@ -444,6 +514,22 @@ class ReplicaTest {
         try (Replica next = open("child")) {
             assertEquals(1, next.get(KEY).length());
             assertEquals(4, next.piece(chunk(5), 0, 4).length);
+        }
+    }
+
+    @Test
+    void longKeysThatHaveMovedAreDeletedFewAtATime() {
+        try (Replica replica = open("one")) {
+            for (int i = 1; i <= 100; i++) {
+                byte[] key = new byte[Key.MAX_LENGTH];
+                key[0] = (byte) i;
+                apply(replica, i, 1, new Put(Key.of(Namespace.DEFAULT, key), new byte[0]));
+            }
+            apply(replica, 101, 1, new Divide(2, new Slots(0, Slots.COUNT - 1), List.of("a")));
+            apply(replica, 102, 1, new Delete(Offspring.key(2)));
+            AtomicInteger batches = new AtomicInteger();
+            replica.deleteForeign(batches::incrementAndGet);
+            assertEquals(3, batches.get(), "of 3 MiB each");
         }
     }
 

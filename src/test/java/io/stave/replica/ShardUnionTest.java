@@ -5,6 +5,8 @@ import static org.junit.jupiter.api.Assertions.assertNotNull;
 import static org.junit.jupiter.api.Assertions.assertNull;
 
 import io.stave.Durability;
+import io.stave.replica.form.TransactionForm;
+import io.stave.replica.local.LocalStore;
 import io.stave.service.Command;
 import io.stave.service.Command.Divide;
 import io.stave.service.Command.Put;
@@ -72,6 +74,20 @@ class ShardUnionTest {
         Path all = united(replica(now, put(now + HOUR), new Put(OTHER, new byte[1])));
         assertNull(get(all, KEY));
         assertNotNull(get(all, OTHER));
+    }
+
+    /** Somebody may hold a lock by a version that only one of them has given. */
+    @Test
+    void versionsGoOnBehindThoseOfAllShards() {
+        Path all = united(replica(HOUR, put(Value.NEVER), put(Value.NEVER), put(Value.NEVER)));
+        Path newer = directory.resolve("newer");
+        try (Replica replica = new Replica(newer, unused -> new CompletableFuture<>(), Runnable::run)) {
+            replica.skipTo(1);
+        }
+        ShardUnion.add(newer, all, added -> {});
+        try (Replica replica = new Replica(all, unused -> new CompletableFuture<>(), Runnable::run)) {
+            assertEquals(3, replica.applied());
+        }
     }
 
     /** Another shard has them, where they may be deleted by now. */

@@ -2,8 +2,10 @@ package io.stave.server;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.stave.cli.common.CommandException;
 import io.stave.server.run.Server;
 import io.stave.server.run.TestServer;
 import java.io.IOException;
@@ -35,6 +37,25 @@ class DataDirectoryTest {
         assertFalse(DataDirectory.prepare(directory, false), "its store is not new any more");
         DataDirectory.giveUp(directory);
         assertTrue(Files.exists(directory.resolve("store/MANIFEST")));
+    }
+
+    @Test
+    void backupsDoNotBelongIntoTheDirectoryOfTheServer() throws IOException {
+        Path data = Files.createDirectories(directory.resolve("data"));
+        Files.createDirectories(data.resolve("checkpoint"));
+        Path link = Files.createSymbolicLink(directory.resolve("link"), data);
+        for (String none : List.of("data", "data/.", "data/checkpoint", "link/checkpoint/a/b")) {
+            String target = directory.resolve(none).toString();
+            assertThrows(CommandException.class, () -> DataDirectory.checkBackups(link, target), target);
+        }
+        assertTrue(warnsOf(data, data.resolve("backups").toString()));
+        assertTrue(warnsOf(data, link.resolve("a/b").toString()));
+        assertFalse(warnsOf(data, directory.resolve("data2").toString()));
+        assertFalse(warnsOf(data, "s3://bucket/data"));
+    }
+
+    private static boolean warnsOf(Path data, String target) throws IOException {
+        return DataDirectory.checkBackups(data, target).isPresent();
     }
 
     /** An empty store would keep the directory from joining a cluster, and from a restore. */

@@ -97,6 +97,17 @@ class SettingsTest {
         assertTrue(refusal.getMessage().contains("itself a store"), refusal.getMessage());
     }
 
+    /** Clients of the cluster would take its answers for those of the node. */
+    @Test
+    void aServerOnItsOwnDoesNotBeginWhereANodeHasLostItsData() throws IOException {
+        Path data = directory.resolve("data");
+        Files.writeString(directory.resolve("data.node"), "127.0.0.1:1\n");
+        Settings settings = settings(Map.of(), "--data", data.toString(), "--http-port=0", "--redis-port=0");
+        StartException refusal =
+                assertThrows(StartException.class, () -> Server.start(settings).close());
+        assertTrue(refusal.getMessage().contains("had the data of the node 127.0.0.1:1"), refusal.getMessage());
+    }
+
     /** Else the data of whoever tries the server here would become a part of the project. */
     @Test
     void dataThatIsStoredInTheRepositoryByDefaultIsIgnoredByGit() throws IOException {

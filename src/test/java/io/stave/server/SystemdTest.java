@@ -46,7 +46,7 @@ class SystemdTest {
         }
         Path data = directory.resolve("data");
         Process server =
-                serve(data, "--join=127.0.0.1:" + nobody + "/" + "s".repeat(43)).start();
+                serve(data, "--join=127.0.0.1:" + nobody + "/" + "s".repeat(48)).start();
         while (!Files.exists(data.resolve("tokens.unknown"))) {
             assertTrue(
                     server.isAlive(),
@@ -54,10 +54,7 @@ class SystemdTest {
             Thread.onSpinWait();
         }
         server.destroy();
-        assertEquals(
-                0,
-                server.waitFor(),
-                () -> String.join("\n", server.inputReader().lines().toList()));
+        assertEquals(0, server.waitFor());
     }
 
     private static ProcessBuilder serve(Path data, String... more) {

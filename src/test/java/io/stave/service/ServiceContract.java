@@ -9,6 +9,7 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.stave.service.Command.Add;
+import io.stave.service.Command.AddDecimal;
 import io.stave.service.Command.Append;
 import io.stave.service.Command.Copy;
 import io.stave.service.Command.Delete;
@@ -16,6 +17,11 @@ import io.stave.service.Command.Get;
 import io.stave.service.Command.Put;
 import io.stave.service.Command.SetExpiry;
 import io.stave.service.Command.SetRange;
+import io.stave.service.Hash.Field;
+import io.stave.service.HashCommand.AddDecimalToField;
+import io.stave.service.HashCommand.AddToField;
+import io.stave.service.HashCommand.DeleteFields;
+import io.stave.service.HashCommand.SetFields;
 import io.stave.service.KeyValueService.Consistency;
 import io.stave.service.KeyValueService.Download;
 import io.stave.service.KeyValueService.Page;
@@ -25,6 +31,7 @@ import io.stave.service.ServiceException.Reason;
 import io.stave.service.Transaction.Idempotency;
 import io.stave.service.Transaction.Outcome;
 import io.stave.service.Transaction.Requirement;
+import java.math.BigDecimal;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
@@ -161,6 +168,130 @@ public abstract class ServiceContract {
         assertEquals(Status.ABSENT, run(new Copy(key, other, true, false)).status());
     }
 
+    private static Field field(String name, String value) {
+        return new Field(bytes(name), bytes(value));
+    }
+
+    private String fields(Key wanted) {
+        StringBuilder all = new StringBuilder();
+        for (Hash.Cursor fields = Hash.of(value(wanted)).fields(); fields.next(); ) {
+            all.append(new String(fields.name(), UTF_8)).append('=').append(new String(fields.value(), UTF_8));
+            all.append(' ');
+        }
+        return all.toString().strip();
+    }
+
+    @Test
+    void fieldsOfAHashAreChangedOneByOne() {
+        assertEquals(
+                2,
+                run(new SetFields(key, false, List.of(field("a", "1"), field("b", "2"))))
+                        .number());
+        Result changed = run(new SetFields(key, false, List.of(field("c", "3"), field("a", "x"))));
+        assertEquals(1, changed.number());
+        assertEquals(changed.version(), value(key).version());
+        assertEquals("a=x b=2 c=3", fields(key));
+        assertEquals(
+                Status.NOT_DONE,
+                run(new SetFields(key, true, List.of(field("a", "y")))).status());
+        assertEquals(5, run(new AddToField(key, bytes("b"), 3)).number());
+        assertEquals(
+                Status.NOT_A_NUMBER, run(new AddToField(key, bytes("a"), 3)).status());
+        Result sum = run(new AddDecimalToField(key, bytes("d"), new BigDecimal("0.5")));
+        assertEquals("0.5", new String(sum.value().bytes(), UTF_8));
+        assertTrue(run(new Copy(key, other, false, true)).done());
+        assertNull(value(key), "it has moved, type and all");
+        assertEquals("a=x b=5 c=3 d=0.5", fields(other));
+        assertEquals(
+                2,
+                run(new DeleteFields(other, List.of(bytes("a"), bytes("c"), bytes("z"))))
+                        .number());
+        assertEquals("b=5 d=0.5", fields(other));
+        assertEquals(
+                Status.NOT_DONE,
+                run(new DeleteFields(other, List.of(bytes("a")))).status());
+        assertEquals(
+                2, run(new DeleteFields(other, List.of(bytes("b"), bytes("d")))).number());
+        assertNull(value(other), "there is no hash without fields");
+    }
+
+    @Test
+    void changesOfAHashThatComeTogetherAreOneWrite() {
+        SetFields set = new SetFields(key, false, List.of(field("a", "1")));
+        List<Result> results = run(
+                        List.of(), false, set, put(other, "x", Condition.NONE), new AddToField(key, bytes("b"), 2))
+                .results();
+        assertEquals("a=1 b=2", fields(key));
+        assertEquals(value(key).version(), results.get(0).version());
+        assertEquals(value(other).version(), results.get(1).version());
+        assertEquals(value(key).version(), results.get(2).version());
+        run(List.of(), false, set, new Delete(key));
+        assertNull(value(key));
+    }
+
+    @Test
+    void aHashIsNoStringAndAStringNoHash() {
+        run(new SetFields(key, false, List.of(field("a", "1"))));
+        byte[] looksLikeOne = value(key).bytes();
+        run(new Put(other, looksLikeOne));
+        SetFields set = new SetFields(other, false, List.of(field("a", "2")));
+        for (Command command : List.of(
+                new Add(key, 1),
+                new AddDecimal(key, BigDecimal.ONE),
+                new Append(key, bytes("x")),
+                new SetRange(key, 0, bytes("")),
+                set,
+                new DeleteFields(other, List.of(bytes("a"))),
+                new AddToField(other, bytes("a"), 1),
+                new AddDecimalToField(other, bytes("a"), BigDecimal.ONE))) {
+            assertEquals(Status.WRONG_TYPE, run(command).status(), command::toString);
+        }
+        assertEquals(Value.Type.HASH, value(key).type());
+        assertEquals(Value.Type.STRING, value(other).type());
+        assertArrayEquals(looksLikeOne, value(other).bytes());
+        assertFalse(run(put(key, "x", Condition.STRING)).done());
+        assertFalse(run(put(key, "x", Condition.STRING_OR_ABSENT)).done());
+        assertFalse(run(new Delete(key, Condition.STRING, false)).done());
+        assertFalse(
+                run(new SetExpiry(key, Command.in(1), SetExpiry.When.IS_STRING)).done());
+        assertTrue(run(put(other, "x", Condition.STRING)).done());
+        assertEquals("a=1", fields(key));
+        assertTrue(run(put(key, "string", Condition.NONE)).done());
+        assertEquals("string", text(key));
+        run(new Put(key, Hash.of(List.of(field("b", "2"))), Value.NEVER));
+        assertEquals("b=2", fields(key));
+    }
+
+    @Test
+    void aHashKeepsItsExpiryAndItsLimit() {
+        run(new SetFields(key, false, List.of(field("a", "1"))));
+        run(new SetExpiry(key, Command.in(1_000_000), SetExpiry.When.ALWAYS));
+        long expiry = value(key).expiry();
+        run(new AddToField(key, bytes("a"), 1));
+        assertEquals(expiry, value(key).expiry(), 2_000, "as far as clocks agree");
+        Field large = new Field(bytes("large"), new byte[Value.CHUNK_LENGTH - 100]);
+        assertTrue(run(new SetFields(key, false, List.of(large))).done());
+        Field more = new Field(bytes("more"), new byte[100]);
+        assertEquals(
+                Status.TOO_LONG, run(new SetFields(key, false, List.of(more))).status());
+        assertEquals(2, Hash.of(value(key)).size());
+    }
+
+    /** The server never reads a hash to write it again: nobody has to begin anew because of the others. */
+    @Test
+    void clientsOfOneHashLoseNothing() {
+        List<CompletableFuture<Outcome>> changes = new ArrayList<>();
+        for (int i = 0; i < 500; i++) {
+            Command change = i % 2 == 0
+                    ? new AddToField(key, bytes("sum"), 1)
+                    : new SetFields(key, false, List.of(field("field" + i, "x")));
+            changes.add(service().execute(Transaction.of(change), Consistency.QUORUM));
+        }
+        changes.forEach(change -> assertTrue(change.join().result().done()));
+        assertEquals(251, Hash.of(value(key)).size());
+        assertArrayEquals(bytes("250"), Hash.of(value(key)).get(bytes("sum")));
+    }
+
     @Test
     void expiredKeysAreAbsent() {
         long soon = service().now() + 1_000_000;
@@ -197,6 +328,22 @@ public abstract class ServiceContract {
                 assertThrows(CompletionException.class, () -> run(another)).getCause();
         assertEquals(Reason.IDEMPOTENCY_KEY_REUSED, ((ServiceException) refusal).reason());
         assertEquals("1", text(key));
+        Idempotency elsewhere = new Idempotency(Namespace.DEFAULT, namespace.prefix(), digest);
+        Idempotency here = new Idempotency(namespace, namespace.prefix(), new byte[32]);
+        for (Idempotency name : List.of(elsewhere, here)) {
+            assertTrue(run(new Transaction(List.of(new Add(key, 1)), List.of(), true, name))
+                    .applied());
+        }
+        assertEquals("3", text(key), "namespaces have names of their own");
+    }
+
+    @Test
+    void aRepeatedCheckIsAnsweredAsBefore() {
+        Idempotency once = new Idempotency(namespace, bytes("check"), new byte[32]);
+        Transaction check = new Transaction(List.of(), List.of(new Requirement(key, Condition.ABSENT)), false, once);
+        assertTrue(run(check).applied());
+        run(put(key, "value", Condition.NONE));
+        assertTrue(run(check).applied());
     }
 
     @Test

@@ -2,7 +2,7 @@ package io.stave.service;
 
 import io.stave.Options;
 import io.stave.Stave;
-import io.stave.replica.LocalStore;
+import io.stave.replica.local.LocalStore;
 import java.nio.file.Path;
 import java.util.Map;
 import java.util.function.Supplier;

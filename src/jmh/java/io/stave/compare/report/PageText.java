@@ -5,39 +5,36 @@ import java.util.List;
 import java.util.Map;
 import java.util.stream.Collectors;
 
-/** What the page says beside figures. */
+/** What the pages say beside figures. */
 final class PageText {
     private static final List<String> REASONS = List.of(
-            "**Opening.** LMDB and Chronicle Map map their index and page it in while they are read, however many keys there "
-                    + "are. Stave reads and verifies its whole keydir before the first get.",
-            "**Opening after a crash.** LMDB has nothing to replay, RocksDB only its last memtables. Stave scans every segment "
-                    + "that is not sealed and reads the hints of all others.",
-            "**Small values in memory.** Chronicle Map overwrites in place and returns what is there. Stave verifies a checksum "
-                    + "with each get, and merges what overwriting leaves behind.",
-            "**Disk with small values.** A record of Stave has 20 bytes beside key and value, and its hint repeats the key. "
-                    + "Merges start once about a quarter of the disk is garbage.",
+            "**Opening.** LMDB and Chronicle Map map their index and page it in while they are read, however "
+                    + "many keys there are. Stave reads and verifies its whole keydir before the first get, and after a"
+                    + " crash the hints and every segment that is not sealed.",
+            "**Small values.** Chronicle Map overwrites in place and verifies nothing. Stave verifies a "
+                    + "checksum with each get, and merges what overwriting leaves behind. A record has 20 bytes beside "
+                    + "key and value, and its hint repeats the key.",
             "**Puts during a merge.** A merge competes with the writers for the processors and the disk.",
-            "**Ordered access.** RocksDB and LMDB keep values in the order of their keys. Stave merges the keys of all "
-                    + "segments, and reads each value where it was written.");
+            "**Ordered access.** RocksDB and LMDB keep values in the order of their keys. Stave merges the "
+                    + "keys of all segments, and reads each value where it was written.");
 
     private static final List<String> METHOD = List.of(
-            "Every work runs in a process of its own, one after the other, after all earlier writes are on disk. Each round "
-                    + "takes the stores in another order. Ratios are taken within a round.",
-            "Keys have 16 bytes. Values are random bytes, which do not compress. All stores get the same keys, values and order; "
-                    + "Zipfian choices are drawn again in each process. Making keys and values is part of the time, for all alike.",
-            "Every get is checked for length and key while the clock runs, and 2,000 keys are compared byte by byte at the end, "
-                    + "with as many absent ones. A wrong answer fails the store.",
-            "Stores that force are compared only with stores that force. Without forcing, an acknowledged put survives the death "
-                    + "of the process; † marks stores that may lose it.",
-            "A timed work warms up for half its time. Loads and overwrites first write to another store, which is thrown away. Gets, "
-                    + "YCSB and merges first read all keys, for at most six times the length of the work.",
-            "Latencies beside merges count from when an operation is due, so a slow one delays those behind it (no coordinated "
-                    + "omission).",
-            "An open is measured in a process that has opened another, empty store, so that classes and native libraries are "
-                    + "loaded. After SIGKILL, a sample of the acknowledged puts is looked up.",
-            "Disk is what `du` counts, bytes written are write_bytes in `/proc/self/io`, and memory is RssAnon in "
-                    + "`/proc/self/status`, the Java heap included.",
-            "The *machine limit* is the same work without a store, as the settings below say.");
+            "Every work runs in a process of its own, after all earlier writes are on disk. Each round takes "
+                    + "the stores in another order, and ratios are taken within a round.",
+            "All stores get the same keys, values and order. Keys have 16 bytes, and values do not compress. "
+                    + "Zipfian choices are drawn again in each process.",
+            "Every get is checked for length and key while the clock runs, and 2,000 keys are compared byte "
+                    + "by byte at the end, with as many absent ones. A wrong answer fails the store.",
+            "Stores that force are compared only with stores that force. Without forcing, an acknowledged put"
+                    + " survives the death of the process; † marks stores that may lose it.",
+            "A timed work warms up for half its time. Loads and overwrites first write to another store, "
+                    + "which is thrown away. Gets, YCSB and merges first read all keys, for at most six times the "
+                    + "length of the work.",
+            "Latencies beside merges count from when an operation is due (no coordinated omission).",
+            "An open is measured when classes and native libraries are loaded. After SIGKILL, a sample of the"
+                    + " acknowledged puts is looked up.",
+            "Disk is what `du` counts, bytes written are write_bytes in `/proc/self/io`, and memory is "
+                    + "RssAnon in `/proc/self/status`, the Java heap included.");
 
     private PageText() {}
 
@@ -59,7 +56,17 @@ final class PageText {
                 "All figures are from the run of " + fact(run, "started").replaceFirst("T.*", "") + " at commit "
                         + fact(run, "commit") + ", on " + fact(run, "processors") + " processors ("
                         + fact(run, "processor")
-                        + ").");
+                        + "). [All results](performance/RESULTS.md) have the other sizes and works, latencies, memory and "
+                        + "disk, and the settings of each store. Servers are compared with Redis and etcd "
+                        + "[on a page of their own](performance/SERVERS.md).");
+    }
+
+    static void results(StringBuilder page, Run run) {
+        page.append("# Results\n\n");
+        paragraph(
+                page,
+                "All works of the run of " + fact(run, "started").replaceFirst("T.*", "") + ", which "
+                        + "[PERFORMANCE.md](../PERFORMANCE.md) sums up and explains. Ratios say how many times as fast Stave is.");
     }
 
     private static String fact(Run run, String name) {
@@ -85,18 +92,22 @@ final class PageText {
         list(page, REASONS);
     }
 
-    static void method(StringBuilder page, Run run, Tables tables) {
+    static void method(StringBuilder page) {
         page.append("## Method\n\n");
         list(page, METHOD);
+    }
+
+    static void commands(StringBuilder page, Run run, Tables tables) {
+        page.append("## Measuring it again\n\n");
         page.append("```\n./bench quick      # the main works in five minutes\n");
         page.append("./bench all        # everything, and this page: many hours, 100 GB of disk\n");
         page.append(again(run, tables)).append("\n```\n\n");
-        page.append("## What the figures cannot show\n\n");
         paragraph(
                 page,
                 "Compare figures of one run only: another machine, or the same one on another day, gives other figures and other "
                         + "ratios. " + spread(tables.spreads())
-                        + " Nothing here says how a store behaves with compressible values, on a slow disk, or after weeks.");
+                        + " Nothing here says how a store behaves with compressible values, on a slow disk, or after weeks. "
+                        + "[RESULTS.md](performance/RESULTS.md#method) says how each work is measured.");
     }
 
     /** The command that measures the same stores again, at the size that most of them are compared at. */

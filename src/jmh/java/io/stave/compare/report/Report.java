@@ -14,12 +14,15 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Locale;
 
-/** Writes the page about a run, with its pictures. */
+/** Writes the page about a run, and beside it one with all results and their pictures. */
 public final class Report {
     /** Name of the page. */
     public static final String PAGE = "PERFORMANCE.md";
 
-    private static final String PICTURES = "performance";
+    /** What else the run has found, in a directory with the pictures. */
+    private static final String RESULTS = "RESULTS.md";
+
+    private static final String DIRECTORY = "performance";
     private static final String NOTES = "NOTES.md";
     private static final int LONGEST_REASON = 220;
 
@@ -37,30 +40,42 @@ public final class Report {
 
     /** Writes the page into a directory and the pictures into one below it, where it replaces those that are there. */
     public void write(Path docs) throws IOException {
-        Path pictures = Files.createDirectories(docs.resolve(PICTURES));
+        Path pictures = Files.createDirectories(docs.resolve(DIRECTORY));
         try (DirectoryStream<Path> old = Files.newDirectoryStream(pictures, "*.svg")) {
             for (Path one : old) {
                 Files.delete(one);
             }
         }
+        writePage(docs);
+        page.setLength(0);
+        writeResults(pictures);
+    }
+
+    private void writePage(Path docs) throws IOException {
         PageText.introduction(page, run, tables);
         tables.summary(page);
         PageText.losses(page);
         new Losses(run, cells, tables).write(page);
         PageText.reasons(page);
+        PageText.commands(page, run, tables);
+        Files.writeString(docs.resolve(PAGE), page.toString().strip() + "\n");
+    }
+
+    private void writeResults(Path pictures) throws IOException {
+        PageText.results(page, run);
         for (Section section : Section.ALL) {
             section(section, pictures);
         }
         growth();
         failures();
-        PageText.method(page, run, tables);
         Path notes = pictures.resolve(NOTES);
         if (Files.exists(notes)) {
-            page.append(Files.readString(notes).strip()).append("\n\n");
+            page.append("## Notes\n\n").append(Files.readString(notes).strip()).append("\n\n");
         }
+        PageText.method(page);
         PageText.machine(page, run);
         PageText.settings(page, run);
-        Files.writeString(docs.resolve(PAGE), page.toString().strip() + "\n");
+        Files.writeString(pictures.resolve(RESULTS), page.toString().strip() + "\n");
     }
 
     private void section(Section section, Path pictures) throws IOException {
@@ -103,8 +118,8 @@ public final class Report {
             BarChart chart = new Charts(cells, tables).of(work, usual);
             if (!chart.isEmpty()) {
                 SvgDrawing.write(chart, pictures.resolve(work.name() + ".svg"));
-                page.append("![").append(chart.title()).append("](").append(PICTURES);
-                page.append('/').append(work.name()).append(".svg)\n\n");
+                page.append("![").append(chart.title()).append("](");
+                page.append(work.name()).append(".svg)\n\n");
             }
         }
     }

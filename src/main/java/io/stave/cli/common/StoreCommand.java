@@ -221,4 +221,13 @@ public abstract class StoreCommand implements Callable<Integer> {
                 ? new IllegalArgumentException(message)
                 : new ParameterException(spec.commandLine(), message);
     }
+
+    /** Reads a key that was typed; null stays null. */
+    protected final byte @Nullable [] key(@Nullable String text, ByteForm form) {
+        try {
+            return text == null ? null : form.parse(text);
+        } catch (IllegalArgumentException e) {
+            throw usage("the key is not in the form that was chosen: " + text);
+        }
+    }
 }

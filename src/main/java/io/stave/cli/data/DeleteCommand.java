@@ -1,29 +1,53 @@
 package io.stave.cli.data;
 
 import io.stave.Stave;
+import io.stave.cli.common.ByteForm;
+import io.stave.cli.common.BytesOptions;
 import io.stave.cli.common.CommandException;
+import io.stave.cli.common.StoreCommand;
 import io.stave.cli.terminal.ExitCode;
 import io.stave.cli.terminal.Progress;
 import io.stave.cli.terminal.Terminal;
+import io.stave.cli.terminal.Units;
+import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
 
-/** {@code stave delete}: removes a key. */
+/** {@code stave delete}: removes a key, or all that begin with a prefix. */
 @Command(
         name = "delete",
-        header = "Delete a key and its value.",
+        header = "Delete a key and its value, or all keys with a prefix.",
         description = {
             "",
             "Takes the lock of the store: exits with 4 if another process has it open for writing. Exits"
-                    + " with 1 if the key does not exist.",
+                    + " with 1 if there is no such key. 'stave scan --keys --prefix' shows what a prefix"
+                    + " would delete. If the command is ended early, some keys are gone: start it again.",
             ""
         },
         footer = {
             "",
             "Examples:",
             "  stave delete my-store planet",
-            "  stave delete --hex my-store 00ff   a key of two bytes"
+            "  stave delete --hex my-store 00ff   a key of two bytes",
+            "  stave delete --prefix=user/ my-store"
         })
-public final class DeleteCommand extends KeyCommand {
+public final class DeleteCommand extends StoreCommand {
+
+    @Parameters(
+            index = "1",
+            arity = "0..1",
+            paramLabel = "KEY",
+            description = "The key: text, or '0x' and hexadecimal digits. For other forms see --utf8, --hex and"
+                    + " --base64.")
+    private @Nullable String key;
+
+    @Option(names = "--prefix", paramLabel = "KEY", description = "Delete all keys that start with this.")
+    private @Nullable String prefix;
+
+    @Mixin
+    private final BytesOptions bytes = new BytesOptions();
 
     /** Writes to a terminal. */
     public DeleteCommand(Terminal terminal) {
@@ -32,14 +56,25 @@ public final class DeleteCommand extends KeyCommand {
 
     @Override
     protected int run(Progress progress) {
-        byte[] key = key();
+        ByteForm form = bytes.form();
+        byte[] one = key(key, form);
+        byte[] begin = key(prefix, form);
+        if ((one == null) == (begin == null)) {
+            throw usage("name a key, or a --prefix");
+        }
+        byte[] given = one == null ? begin : one;
+        // An empty prefix is a variable that was not set, and would empty the store.
+        if (given == null || given.length == 0 || given.length > Stave.MAX_KEY_LENGTH) {
+            throw usage("a key, and a prefix to delete, has 1 to " + Stave.MAX_KEY_LENGTH + " bytes");
+        }
         try (Stave store = openForEntries(false, progress)) {
-            long version = store.delete(key);
+            long done = one == null ? store.deletePrefix(given) : store.delete(given);
             progress.close();
-            if (version == Stave.NO_VERSION) {
-                throw new CommandException(ExitCode.FAILED, "there is no key " + form().show(key));
+            if (done == 0) {
+                throw new CommandException(
+                        ExitCode.FAILED, (one == null ? "no key starts with " : "there is no key ") + form.show(given));
             }
-            terminal.out().println("deleted, version " + version);
+            terminal.out().println("deleted" + (one == null ? " " + Units.counted(done, "key") : ", version " + done));
         }
         return ExitCode.OK;
     }

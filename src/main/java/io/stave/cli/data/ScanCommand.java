@@ -100,14 +100,6 @@ public final class ScanCommand extends StoreCommand {
         }
     }
 
-    private byte @Nullable [] key(@Nullable String text, ByteForm form) {
-        try {
-            return text == null ? null : form.parse(text);
-        } catch (IllegalArgumentException e) {
-            throw usage("the key is not in the form that was chosen: " + text);
-        }
-    }
-
     /** Prints the live ones. */
     private final class Listing extends ReportingVisitor {
         private final Lines lines;

@@ -2,9 +2,16 @@ package io.stave.cluster.control;
 
 import com.alipay.sofa.jraft.entity.PeerId;
 import com.google.protobuf.Struct;
+import io.stave.cluster.control.ClusterState.Joining;
+import io.stave.cluster.group.Forms;
 import io.stave.cluster.group.Member;
+import io.stave.cluster.members.Invitation;
+import io.stave.cluster.members.Members;
+import io.stave.cluster.members.Membership;
 import io.stave.cluster.node.NodeFile;
+import io.stave.cluster.route.Regions;
 import io.stave.cluster.route.RemoteShard;
+import io.stave.cluster.route.ShardMap;
 import io.stave.cluster.route.Shards;
 import io.stave.cluster.wire.Authority;
 import io.stave.cluster.wire.Control;
@@ -12,7 +19,6 @@ import io.stave.cluster.wire.Fields;
 import io.stave.service.ServiceException;
 import io.stave.service.ServiceException.Reason;
 import java.lang.System.Logger;
-import java.lang.System.Logger.Level;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Base64;
@@ -22,10 +28,11 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 import java.util.function.Supplier;
+import java.util.function.UnaryOperator;
 import java.util.stream.Collectors;
 
 /** Answers nodes and people who ask for changes of the members, on the node that leads. */
-final class Admission {
+public final class Admission {
 
     private static final Logger LOG = System.getLogger("io.stave");
 
@@ -36,41 +43,34 @@ final class Admission {
     private final Control control;
     private final Supplier<Member> member;
     private final Membership membership;
-    private final Coordinator coordinator;
+    private final Controller controller;
     private final Shards shards;
-    private final FormAgreement forms;
-    private final Voters voters;
+    private final Forms forms;
 
-    Admission(
+    public Admission(
             Authority authority,
             Control control,
             Supplier<Member> member,
             Membership membership,
-            Coordinator coordinator,
-            Shards shards,
-            FormAgreement forms,
-            Voters voters) {
+            Controller controller,
+            Shards shards) {
         this.authority = authority;
         this.control = control;
         this.member = member;
         this.membership = membership;
-        this.coordinator = coordinator;
+        this.controller = controller;
         this.shards = shards;
-        this.forms = forms;
-        this.voters = voters;
+        this.forms = shards.home().context().node().forms();
     }
 
-    void serve() {
+    public void serve() {
         control.serve(Control.JOIN, this::join);
         control.serve(Membership.ADD, request -> atLeader(request, this::add));
         control.serve(Membership.REMOVE, request -> atLeader(request, this::remove));
         control.serve(Membership.FIND, request -> atLeader(request, this::find));
         control.serve(Membership.IS_MEMBER, request -> atLeader(request, this::isMember));
-        control.serve(
-                Voters.PRIMARY, request -> atLeader(request, asked -> voters.primary(Fields.text(asked, "region"))));
-        control.serve(
-                Coordinator.DIVIDE,
-                request -> atLeader(request, asked -> coordinator.divide((int) Fields.number(asked, "count"))));
+        control.serve(Membership.PRIMARY, request -> atLeader(request, this::makePrimary));
+        control.serve(Membership.DIVIDE, request -> atLeader(request, this::divide));
         control.serve(
                 Membership.SHARDS, request -> CompletableFuture.completedFuture(ShardInfoForm.encode(shards.list())));
     }
@@ -84,7 +84,7 @@ final class Admission {
         } catch (IllegalArgumentException e) {
             return refused(String.valueOf(e.getMessage()));
         }
-        forms.check(request);
+        FormAgreement.check(forms, request);
         return CompletableFuture.completedFuture(membership
                 .epochs()
                 .addTo(Fields.of(
@@ -132,13 +132,13 @@ final class Admission {
         if (peer == null) {
             return refused("who is to be added?");
         }
-        forms.check(request);
+        FormAgreement.check(forms, request);
         List<PeerId> members = members();
         Optional<PeerId> before = members.stream()
                 .filter(other -> other.getEndpoint().equals(peer.getEndpoint()) && !other.equals(peer))
                 .findFirst();
         CompletableFuture<Boolean> in = members.contains(peer)
-                ? admit(peer, request)
+                ? before.map(this::makeWay).orElseGet(() -> admit(peer, request))
                 : reach(peer).thenCompose(reached -> before.map(this::makeWay).orElseGet(() -> admit(peer, request)));
         return in.completeOnTimeout(false, ANSWER_SECONDS, TimeUnit.SECONDS)
                 .thenApply(done -> Fields.of("member", done));
@@ -161,20 +161,27 @@ final class Admission {
 
     /** Removes a member whose address a new node has; completes with false, for that node is not in yet. */
     private CompletableFuture<Boolean> makeWay(PeerId before) {
-        voters.requireOthers(before);
-        LOG.log(Level.INFO, before.getEndpoint() + " has come back without its data, and joins as a new member");
-        return voters.remove(before).thenApply(removed -> false);
+        Wishes.requireOthers(controller.state(), before);
+        return remove(before, " has come back without its data, and joins as a new member")
+                .thenApply(removed -> false);
     }
 
     private CompletableFuture<Boolean> admit(PeerId peer, Struct request) {
         PeerId replaced = PeerId.parsePeer(Fields.text(request, "replaces"));
         String region = Fields.text(request, "region");
         return replaced != null && members().contains(replaced) && isDivided()
-                ? voters.admit(peer, region, null)
+                ? controller
+                        .applicants()
+                        .admit(peer, new Joining(region, null))
                         .thenCompose(in -> in
-                                ? coordinator.leave(replaced).thenApply(begun -> true)
+                                ? leave(replaced).thenApply(begun -> true)
                                 : CompletableFuture.completedFuture(false))
-                : voters.admit(peer, region, replaced);
+                : controller.applicants().admit(peer, new Joining(region, replaced));
+    }
+
+    private CompletableFuture<?> remove(PeerId member, String why) {
+        controller.applicants().giveUp(member);
+        return controller.take(state -> Wishes.remove(state, member, why));
     }
 
     private boolean isDivided() {
@@ -184,7 +191,7 @@ final class Admission {
     /** Also one that is out of the group for a moment. */
     private List<PeerId> members() {
         List<PeerId> members = new ArrayList<>(member.get().members());
-        PeerId changing = voters.changing();
+        PeerId changing = PeerId.parsePeer(Regions.read(member.get().replica()).changing());
         if (changing != null && !members.contains(changing)) {
             members.add(changing);
         }
@@ -192,20 +199,54 @@ final class Admission {
     }
 
     private CompletableFuture<Struct> remove(Struct request) {
-        Member here = member.get();
         PeerId removed = named(request);
-        if (here.members().size() == 1) {
-            return refused(removed.getEndpoint() + " is the only node, and has the only copy of the data");
+        Wishes.requireOthers(controller.state(), removed);
+        if (isDivided()) {
+            return leave(removed);
         }
-        if (here.voters().equals(List.of(removed))) {
-            return refused(removed.getEndpoint()
-                    + " is the only node that votes; wait until another one has the data, or make another region the "
-                    + "primary one with 'stave cluster primary'");
-        }
-        voters.requireOthers(removed);
-        return isDivided()
-                ? coordinator.leave(removed)
-                : voters.remove(removed).thenApply(done -> Fields.of("removed", removed.toString()));
+        return remove(removed, " is removed from the cluster").thenCompose(done -> {
+            Member here = member.get();
+            if (!here.members().contains(removed)) {
+                return CompletableFuture.completedFuture(Fields.of("removed", removed.toString()));
+            }
+            // This one has given up the lead for that.
+            return here.leads()
+                    ? refused("no other node takes the lead now; repeat this in a few seconds")
+                    : atLeader(request.toBuilder().removeFields("forwarded").build(), this::remove);
+        });
+    }
+
+    /** Has a node leave when it has been emptied, which takes a while: the answer says that this is left to be done. */
+    private CompletableFuture<Struct> leave(PeerId node) {
+        return note(map -> map.leaving(
+                        Wishes.emptied(map.leaving(), node, member.get().voters())))
+                .thenApply(noted -> Fields.of("left", true));
+    }
+
+    /** Has the cluster have at least so many shards. */
+    private CompletableFuture<Struct> divide(Struct request) {
+        return note(map -> map.wanting((int) Fields.number(request, "count")))
+                .thenApply(map -> Fields.of("wanted", map.wanted()));
+    }
+
+    /** Notes what somebody wants, also where a step that is under way changes the map at the same time. */
+    private CompletableFuture<ShardMap> note(UnaryOperator<ShardMap> wish) {
+        ShardMap now = shards.refresh();
+        ShardMap wanted = wish.apply(now);
+        return wanted.equals(now)
+                ? CompletableFuture.completedFuture(now)
+                : new ShardStep.Save(wanted, "")
+                        .take(new RunningCluster(shards, control))
+                        .thenCompose(outcome ->
+                                outcome.result().done() ? CompletableFuture.completedFuture(shards.map()) : note(wish));
+    }
+
+    private CompletableFuture<Struct> makePrimary(Struct request) {
+        String region = Fields.text(request, "region");
+        Step step = Wishes.makePrimary(controller.state(), region); // A refusal need not wait for its turn.
+        return step == null
+                ? CompletableFuture.completedFuture(Fields.of())
+                : controller.take(state -> Wishes.makePrimary(state, region)).thenApply(saved -> Fields.of());
     }
 
     /** Who hears that it is none stops for good. So that is said by a leader alone who has all that was decided. */

@@ -2,7 +2,7 @@ package io.stave.cluster.control;
 
 import com.google.protobuf.Struct;
 import io.stave.cluster.group.Forms;
-import io.stave.cluster.route.LocalShard;
+import io.stave.replica.Replica;
 import io.stave.service.Command.Put;
 import io.stave.service.Key;
 import io.stave.service.ServiceException;
@@ -10,54 +10,32 @@ import io.stave.service.ServiceException.Reason;
 import io.stave.service.Transaction;
 import io.stave.service.Value;
 import java.nio.charset.StandardCharsets;
+import java.util.List;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
 
 /**
- * Agrees on the {@link Forms} that are written. When all members are up and know a higher one, the leader writes it
- * down, and each node reads that on its own disk. It stays: who knows less is not let in any more.
+ * Agrees on the {@link Forms} that are written. When all members have said that they know a higher one, it is noted,
+ * and each node reads that on its own disk. It stays: who knows less is not let in any more.
  */
-public final class FormAgreement {
+final class FormAgreement implements Planner {
 
     /** For the first release, see {@link Forms#FIRST}. */
     private static final Key FIRST_KEY = Key.ofServers("forms");
 
     private static final Key KEY = Key.ofServers("reads");
 
-    private final LocalShard home;
-    private final Forms forms;
-
-    public FormAgreement(LocalShard home) {
-        this.home = home;
-        this.forms = home.context().node().forms();
-        refresh();
+    /** Up to which all nodes can read them, as a replica of the group of all nodes has it. */
+    static int read(Replica replica) {
+        return read(replica::get);
     }
 
-    private void refresh() {
-        try {
-            if (!forms.has(Forms.LATEST)) {
-                forms.agreed(Math.max(Math.min(Forms.FIRST, read(FIRST_KEY)), read(KEY)));
-            }
-        } catch (ServiceException e) {
-            // The store is being opened again.
-        }
+    static int read(Function<Key, @Nullable Value> records) {
+        return Math.max(Math.min(Forms.FIRST, number(records.apply(FIRST_KEY))), number(records.apply(KEY)));
     }
 
-    private int read(Key key) {
-        Value record = home.member().replica().get(key);
+    private static int number(@Nullable Value record) {
         return record == null ? 0 : Integer.parseInt(new String(record.bytes(), StandardCharsets.US_ASCII));
-    }
-
-    /** To be called once a second, with what all members know as far as they answer, else 0. */
-    public void watch(int knownByAll) {
-        refresh();
-        if (!forms.has(knownByAll) && home.member().leads()) {
-            write(FIRST_KEY, Math.min(Forms.FIRST, knownByAll));
-            write(KEY, knownByAll);
-        }
-    }
-
-    private void write(Key key, int number) {
-        byte[] digits = Integer.toString(number).getBytes(StandardCharsets.US_ASCII);
-        var unused = home.leader().execute(Transaction.of(new Put(key, digits)));
     }
 
     /**
@@ -65,7 +43,7 @@ public final class FormAgreement {
      *
      * @throws ServiceException if it has an older release
      */
-    public void check(Struct request) {
+    static void check(Forms forms, Struct request) {
         if (forms.has(Forms.of(request) + 1)) {
             String release = Forms.class.getPackage().getImplementationVersion();
             throw new ServiceException(
@@ -73,5 +51,25 @@ public final class FormAgreement {
                     "the nodes of this cluster write what an older release cannot read: start this one with "
                             + (release == null ? "theirs" : "release " + release));
         }
+    }
+
+    @Override
+    public @Nullable Step next(ClusterState state) {
+        int known = state.members().stream()
+                .map(state.reports()::get)
+                .mapToInt(said -> said == null ? 0 : said.forms())
+                .min()
+                .orElse(0);
+        return known > state.forms() ? new NodeStep.Agree(known) : null;
+    }
+
+    /** Notes that all nodes can read the forms up to a number. */
+    static Transaction note(int number) {
+        return new Transaction(
+                List.of(put(FIRST_KEY, Math.min(Forms.FIRST, number)), put(KEY, number)), List.of(), false, null);
+    }
+
+    private static Put put(Key key, int number) {
+        return new Put(key, Integer.toString(number).getBytes(StandardCharsets.US_ASCII));
     }
 }

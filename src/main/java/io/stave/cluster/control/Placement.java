@@ -1,5 +1,6 @@
 package io.stave.cluster.control;
 
+import io.stave.cluster.members.Report;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;

@@ -2,10 +2,11 @@ package io.stave.cluster.control;
 
 import com.alipay.sofa.jraft.entity.LogId;
 import com.alipay.sofa.jraft.entity.PeerId;
-import com.alipay.sofa.jraft.util.Endpoint;
 import com.google.protobuf.Struct;
 import io.stave.cluster.group.GroupContext;
-import io.stave.cluster.group.GroupEpoch;
+import io.stave.cluster.members.Members;
+import io.stave.cluster.members.Membership;
+import io.stave.cluster.members.Report;
 import io.stave.cluster.node.Epochs;
 import io.stave.cluster.node.NodeFile;
 import io.stave.cluster.route.LocalShard;
@@ -20,7 +21,6 @@ import io.stave.cluster.wire.Fields;
 import io.stave.cluster.wire.Network;
 import io.stave.service.ServiceException;
 import io.stave.service.ServiceException.Reason;
-import io.stave.service.Value;
 import java.io.IOException;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
@@ -34,7 +34,6 @@ import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.ToLongFunction;
-import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -43,8 +42,8 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Each time begins another epoch, with the nodes that answer. Each of them notes its number, shows it in its
  * certificate, and takes no entries any more from nodes of another one, so that its log stays as it is. Then the one
- * with the most leads alone, and the others get its data. {@link Voters} has them vote. If a node fails in between, all
- * begins again, in one more epoch. Shards follow by themselves.
+ * with the most leads alone, and the others get its data. {@link VotePlanner} has them vote, and {@link LossPlanner}
+ * has shards follow. If a node fails in between, all begins again, in one more epoch.
  *
  * <p>If only shards have lost most of their replicas, the nodes that are left elect a leader as ever. It removes the
  * others.
@@ -55,12 +54,7 @@ public final class Recovery {
 
     public static final String RECOVER = "recover";
     public static final String BEGIN = "begin-epoch";
-    private static final String ALONE = "lead-alone";
-
-    /** A shard may have a leader of whom nothing was heard yet. */
-    private static final int LOOKS = 5;
-
-    private static final int SECONDS_BETWEEN_CALLS = 10;
+    static final String ALONE = "lead-alone";
 
     /**
      * If most of those that vote answer and nobody leads for so long, they never will: one of them may have lost what
@@ -76,10 +70,6 @@ public final class Recovery {
     private final Members members;
     private final Control control;
 
-    // For the thread that watches.
-    private final Map<Integer, Integer> unled = new HashMap<>();
-    private int seconds;
-
     public Recovery(
             Authority authority,
             Network network,
@@ -94,6 +84,10 @@ public final class Recovery {
         this.home = shards.home();
         this.members = members;
         this.control = control;
+    }
+
+    /** Has requests answered that are about lost nodes. */
+    public void serve() {
         membership.follow(other -> {
             Struct unused = begin(other);
         });
@@ -140,19 +134,17 @@ public final class Recovery {
 
     /** Whether a shard has data here that nobody can write, for most who vote about it do not answer. */
     private boolean hasLostShard() {
-        ShardView view = new ShardView(home.member(), members.replicas());
+        ShardView view = ShardView.of(home.member(), members.replicas());
         return shards.map().shards().stream().anyMatch(part -> {
             List<ShardState> left = view.left(part.number());
             return !left.isEmpty() && view.isLost(part, left.get(0), Set.of());
         });
     }
 
-    /** All members, and the one that is out of the group for the moment in which {@link Voters} changes it. */
+    /** All members, and the one that is out of the group for the moment in which {@link NodeStep.Change} changes it. */
     private List<PeerId> all() {
         List<PeerId> all = new ArrayList<>(home.member().members());
-        Value record = home.member().replica().get(Regions.KEY);
-        PeerId changing =
-                record == null ? null : PeerId.parsePeer(Regions.decode(record).changing());
+        PeerId changing = PeerId.parsePeer(Regions.read(home.member().replica()).changing());
         if (changing != null && !all.contains(changing)) {
             all.add(changing);
         }
@@ -199,10 +191,9 @@ public final class Recovery {
                 .filter(replica -> replica.applied() > 0 && !replica.stopped())
                 .map(ShardState::number)
                 .toList();
-        List<Report> others = lost.stream()
-                .map(node -> members.said(node.getEndpoint()))
-                .filter(Objects::nonNull)
-                .toList();
+        Map<PeerId, Report> known = members.reports();
+        List<Report> others =
+                lost.stream().map(known::get).filter(Objects::nonNull).toList();
         return Fields.of(
                 "nodes",
                 addresses(found.keySet()),
@@ -246,15 +237,13 @@ public final class Recovery {
                     .max(Comparator.comparing(node -> ShardState.last(node.getValue())))
                     .orElseThrow()
                     .getKey();
-            return leadAlone(GroupContext.HOME, furthest, found.keySet());
+            List<PeerId> others = found.keySet().stream()
+                    .filter(node -> !node.equals(furthest))
+                    .toList();
+            ShardStep.GoOn step = new ShardStep.GoOn(GroupContext.HOME, furthest, others);
+            LOG.log(Level.WARNING, step.message());
+            return step.take(new RunningCluster(shards, control)).thenApply(done -> Fields.of());
         });
-    }
-
-    private CompletableFuture<Struct> leadAlone(int group, PeerId furthest, Collection<PeerId> all) {
-        LOG.log(Level.WARNING, GroupContext.title(group) + " goes on with what " + furthest.getEndpoint() + " has");
-        List<PeerId> others = all.stream().filter(one -> !one.equals(furthest)).toList();
-        return control.ask(
-                furthest.getEndpoint(), ALONE, Fields.of("group", group, "learners", NodeFile.names(others)));
     }
 
     /** Has this node go on without others; answers how far its log is. */
@@ -285,75 +274,5 @@ public final class Recovery {
         shard.member().epoch().leadAlone(NodeFile.peers(Fields.texts(request, "learners")));
         shard.member().lead();
         return Fields.of();
-    }
-
-    /** To be called once a second. */
-    public void watch() {
-        if (membership.isLeftBehind()) {
-            shards.leave();
-        } else if (membership.epoch() > 0 && home.member().leads()) {
-            if (seconds++ % SECONDS_BETWEEN_CALLS == 0) {
-                callLost();
-            }
-            List<PeerId> lost = membership.epochs().lost();
-            home.member().members().stream().filter(lost::contains).findFirst().ifPresent(node -> {
-                var unused = home.member().remove(node); // It is tried again until it is done.
-            });
-            Set<Endpoint> nodes = home.member().members().stream()
-                    .filter(node -> !lost.contains(node))
-                    .map(PeerId::getEndpoint)
-                    .collect(Collectors.toSet());
-            ShardView view = new ShardView(home.member(), members.replicas());
-            shards.map().parts().stream()
-                    .filter(part -> part.number() != GroupContext.HOME)
-                    .forEach(part -> goOn(part, view, nodes));
-        }
-    }
-
-    /**
-     * Those that come back may not know of this node, nor it of those that have joined them meanwhile. Who joins again
-     * at an address has another name.
-     */
-    private void callLost() {
-        List<String> known = addresses(home.member().members());
-        for (PeerId node : NodeFile.peers(membership.epochs().everLost())) {
-            if (!known.contains(node.getEndpoint().toString())) {
-                var unused = call(node).thenAccept(said -> NodeFile.peers(Fields.texts(said, "members")).stream()
-                        .filter(other -> !known.contains(other.getEndpoint().toString()))
-                        .forEach(this::call));
-            }
-        }
-    }
-
-    /** Has this node and another one tell each other how they have gone on. */
-    private CompletableFuture<Struct> call(PeerId node) {
-        return control.ask(node.getEndpoint(), Members.STATE, membership.introduce())
-                .whenComplete((said, failure) -> {
-                    if (said != null) {
-                        boolean unused = membership.meets(said);
-                    }
-                });
-    }
-
-    /**
-     * Has a shard go on that has lost the majority of those who vote with the nodes without which the cluster does. One
-     * that was led since then waits for who has voted: they belong to the cluster, and may have what nobody else has.
-     *
-     * @param nodes of the cluster
-     */
-    private void goOn(Part part, ShardView view, Set<Endpoint> nodes) {
-        int number = part.number();
-        List<ShardState> left = view.left(number);
-        if (left.isEmpty()
-                || GroupEpoch.isOf(membership.epoch(), left.get(0).last())
-                || !view.isLost(part, left.get(0), nodes)) {
-            unled.remove(number);
-        } else if (unled.merge(number, 1, Integer::sum) >= LOOKS) {
-            unled.remove(number);
-            var unused = leadAlone(
-                    number,
-                    left.get(0).name(),
-                    left.stream().map(ShardState::name).toList());
-        }
     }
 }

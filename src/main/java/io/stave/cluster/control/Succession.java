@@ -24,12 +24,24 @@ final class Succession {
     /**
      * Says what to change; null if nothing is to be changed, or has to wait.
      *
-     * @param voters who votes now; most of them answer
+     * @param voters who votes now
      * @param wanted who is to vote, and has a replica, whatever that has
      * @param lost who does not answer, or has lost its data
      * @param ready who of those that are to vote has the data
      */
     static @Nullable Step next(
+            Collection<PeerId> voters, Collection<PeerId> wanted, Collection<PeerId> lost, Collection<PeerId> ready) {
+        Step step = change(voters, wanted, lost, ready);
+        if (step == null || step.begins()) {
+            return step;
+        }
+        List<PeerId> others =
+                voters.stream().filter(member -> !member.equals(step.member())).toList();
+        // Which of them are lost may only look so: the group still decides.
+        return 2 * others.stream().filter(lost::contains).count() < others.size() ? step : null;
+    }
+
+    private static @Nullable Step change(
             Collection<PeerId> voters, Collection<PeerId> wanted, Collection<PeerId> lost, Collection<PeerId> ready) {
         List<PeerId> leaving =
                 voters.stream().filter(member -> !wanted.contains(member)).toList();
@@ -47,8 +59,8 @@ final class Succession {
         long staying = voters.stream()
                 .filter(member -> wanted.contains(member) && !lost.contains(member))
                 .count();
-        // With fewer a write would be on too few disks, or wait for those that are lost.
-        return coming.isEmpty() && !leaving.isEmpty() && staying > wanted.size() / 2
+        // With fewer a write would be on too few disks, or wait for those that are lost: they may come back.
+        return coming.isEmpty() && !leaving.isEmpty() && voters.size() > wanted.size() && staying > wanted.size() / 2
                 ? new Step((leavingFirst.isEmpty() ? leaving : leavingFirst).get(0), false)
                 : null;
     }

@@ -1,6 +1,6 @@
 /**
- * Decides who is in the cluster, who votes, and which nodes have which shards: {@link io.stave.cluster.control.Members}
- * hears how all nodes are, {@link io.stave.cluster.control.Coordinator} takes the next step.
+ * Decides who is in the cluster, who votes, and which nodes have which shards:
+ * {@link io.stave.cluster.control.Controller} asks planners, and does what they want.
  */
 @NullMarked
 package io.stave.cluster.control;

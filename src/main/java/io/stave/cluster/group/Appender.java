@@ -1,12 +1,12 @@
 package io.stave.cluster.group;
 
-import com.alipay.sofa.jraft.core.NodeImpl;
+import com.alipay.sofa.jraft.Node;
 import com.alipay.sofa.jraft.entity.Task;
 import io.stave.cluster.group.LogClock.Stamp;
-import io.stave.replica.Answer;
 import io.stave.replica.Due;
 import io.stave.replica.Replica;
-import io.stave.replica.TransactionForm;
+import io.stave.replica.form.Answer;
+import io.stave.replica.form.TransactionForm;
 import io.stave.service.ServiceException;
 import io.stave.service.Times;
 import io.stave.service.Transaction;
@@ -19,10 +19,10 @@ final class Appender {
 
     private final GroupContext context;
     private final Replica replica;
-    private final NodeImpl node;
+    private final Node node;
     private final ReadIndex readIndex;
 
-    Appender(GroupContext context, Replica replica, NodeImpl node, ReadIndex readIndex) {
+    Appender(GroupContext context, Replica replica, Node node, ReadIndex readIndex) {
         this.context = context;
         this.replica = replica;
         this.node = node;

@@ -8,7 +8,7 @@ import io.stave.cluster.wire.Network;
 import io.stave.replica.Log;
 import io.stave.replica.Replica;
 import io.stave.replica.ReplicaDigest;
-import io.stave.replica.TransactionForm;
+import io.stave.replica.form.TransactionForm;
 import io.stave.service.Condition;
 import io.stave.service.Key;
 import io.stave.service.MemberState.Data;

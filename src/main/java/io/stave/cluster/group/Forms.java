@@ -15,8 +15,14 @@ public final class Forms {
     /** Expiries that leaders count from when they append a write. 2 were members that do not vote; all know them. */
     public static final int LIFETIMES = 3;
 
+    /** Hashes, and conditions about the type of a value. */
+    public static final int HASHES = 4;
+
+    /** Marks in the data, behind which deletes are noted for those who follow the changes. */
+    public static final int CHANGES = 5;
+
     /** What this release knows. For the next new form, add a number above, and ask {@link #has} before it is used. */
-    public static final int LATEST = LIFETIMES;
+    public static final int LATEST = CHANGES;
 
     /**
      * What the first release knows. Its leaders write down what all others say in the field {@link #FIRST_FIELD}, and

@@ -9,7 +9,7 @@ import com.alipay.sofa.jraft.entity.Task;
 import com.google.protobuf.Message;
 import io.stave.cluster.control.Recovery;
 import io.stave.replica.Replica;
-import io.stave.replica.TransactionForm;
+import io.stave.replica.form.TransactionForm;
 import io.stave.service.Command.RaiseVersions;
 import io.stave.service.ServiceException;
 import io.stave.service.ServiceException.Reason;

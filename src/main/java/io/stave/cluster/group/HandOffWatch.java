@@ -1,7 +1,7 @@
 package io.stave.cluster.group;
 
 import io.stave.cluster.node.HandOffStore;
-import io.stave.replica.TransactionForm;
+import io.stave.replica.form.TransactionForm;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentMap;
 import java.util.concurrent.TimeUnit;

@@ -1,5 +1,6 @@
 package io.stave.cluster.group;
 
+import io.stave.cluster.wire.Link;
 import java.util.ArrayDeque;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
@@ -11,14 +12,16 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>A lifetime counts from the moment at which the write is acknowledged, which the leader does not know when it
  * appends the write. So entries are stamped {@link #SLACK_MILLIS} behind this time, and while a write waits for a
- * majority, the time stops when it has gone on by as much.
+ * majority, the time stops when it has gone on by {@link #WAIT_MILLIS}. The rest is for the way of the answer.
  *
  * <p>Other nodes estimate it from what they apply and what the leader says each second, to go on with it if they lead.
  */
 public final class LogClock {
 
     /** By so much keys may expire late; nearly all writes take less. */
-    static final long SLACK_MILLIS = 150;
+    static final long SLACK_MILLIS = Link.LEEWAY_MILLIS;
+
+    static final long WAIT_MILLIS = SLACK_MILLIS / 2;
 
     /** A write that is not acknowledged yet, and the time at which it was appended. */
     static final class Stamp {
@@ -79,9 +82,9 @@ public final class LogClock {
     public synchronized long millis() {
         long now = monotonic() + offset;
         Stamp oldest = underWay.peek();
-        if (oldest != null && now > oldest.time + SLACK_MILLIS) {
-            offset -= now - oldest.time - SLACK_MILLIS;
-            return oldest.time + SLACK_MILLIS;
+        if (oldest != null && now > oldest.time + WAIT_MILLIS) {
+            offset -= now - oldest.time - WAIT_MILLIS;
+            return oldest.time + WAIT_MILLIS;
         }
         return now;
     }
@@ -96,7 +99,7 @@ public final class LogClock {
         if (!leads) {
             long least = ofEntry + SLACK_MILLIS - monotonic();
             offset = Math.max(offset, least);
-            sure = Math.max(least, Math.min(sure, least + SLACK_MILLIS));
+            sure = Math.max(least, Math.min(sure, least + WAIT_MILLIS));
         }
     }
 
@@ -108,9 +111,12 @@ public final class LogClock {
         }
     }
 
-    /** This node leads from now on, and has applied all entries up to one with this time. */
+    /**
+     * This node leads from now on, and has applied all entries up to one with this time. Its own are later by two
+     * milliseconds at least: a write that a node took alone comes between, if it knew nothing later.
+     */
     synchronized void lead(long ofEntry) {
-        offset = Math.max(sure, ofEntry + SLACK_MILLIS - monotonic());
+        offset = Math.max(sure, ofEntry + 2 + SLACK_MILLIS - monotonic());
         leads = true;
     }
 
@@ -136,7 +142,7 @@ public final class LogClock {
      * acknowledged here.
      */
     boolean isLate(Stamp stamp) {
-        return monotonic() - stamp.begun > SLACK_MILLIS;
+        return monotonic() - stamp.begun > WAIT_MILLIS;
     }
 
     /** Whether this node has led all the time since a write began. */
@@ -146,6 +152,7 @@ public final class LogClock {
 
     /** The write is acknowledged, or never will be. */
     synchronized void end(Stamp stamp) {
+        long unusedTime = millis(); // It has stopped for this write, also if nobody has looked meanwhile.
         stamp.ended = true;
         while (!underWay.isEmpty() && underWay.element().ended) {
             Stamp unused = underWay.remove();

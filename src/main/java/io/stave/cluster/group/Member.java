@@ -13,9 +13,9 @@ import io.stave.DiskRoom;
 import io.stave.StoreHealth;
 import io.stave.StoreListener;
 import io.stave.cluster.wire.Network;
-import io.stave.replica.Answer;
 import io.stave.replica.Log;
 import io.stave.replica.Replica;
+import io.stave.replica.form.Answer;
 import io.stave.service.ServiceException;
 import io.stave.service.ServiceException.Reason;
 import io.stave.service.Transaction;
@@ -80,7 +80,12 @@ public final class Member implements AutoCloseable {
     /** How many nodes are being added, which have to find the entries that follow the snapshot they are given. */
     private final AtomicInteger joining = new AtomicInteger();
 
-    private Member(GroupContext context, RaftLog entries, Replica replica, ReplicaMachine machine, NodeImpl node) {
+    /** Starts one, as {@link Member#start}. */
+    public interface Starter {
+        Member start(GroupContext context, Log log, StoreListener listener, boolean takesPart);
+    }
+
+    Member(GroupContext context, RaftLog entries, Replica replica, ReplicaMachine machine, NodeImpl node) {
         this.context = context;
         this.entries = entries;
         this.replica = replica;

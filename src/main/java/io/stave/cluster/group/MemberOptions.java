@@ -9,7 +9,7 @@ import com.alipay.sofa.jraft.option.ReadOnlyOption;
 import com.alipay.sofa.jraft.storage.LogStorage;
 import com.alipay.sofa.jraft.storage.SnapshotStorage;
 import com.alipay.sofa.jraft.util.Endpoint;
-import io.stave.cluster.control.Members;
+import io.stave.cluster.members.Members;
 import io.stave.cluster.wire.Network;
 import java.nio.file.Path;
 import java.util.List;

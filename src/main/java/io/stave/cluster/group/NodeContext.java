@@ -4,6 +4,7 @@ import io.stave.cluster.control.Recovery;
 import io.stave.cluster.machine.Machine;
 import io.stave.cluster.node.HandOffStore;
 import io.stave.cluster.wire.TransferPace;
+import io.stave.replica.procedures.Procedures;
 import io.stave.service.Namespace;
 import java.nio.file.Path;
 import java.util.Map;
@@ -20,6 +21,7 @@ import java.util.concurrent.atomic.AtomicLong;
  * @param region where the node is; empty if nobody has said
  * @param epoch how often the cluster has gone on without nodes that were lost, see {@link Recovery}
  * @param forms what all nodes can read
+ * @param procedures runs scripts
  */
 public record NodeContext(
         Executor workers,
@@ -31,7 +33,8 @@ public record NodeContext(
         Map<Namespace, Long> quotas,
         String region,
         AtomicLong epoch,
-        Forms forms) {
+        Forms forms,
+        Procedures procedures) {
 
     /** Where writes are that this node keeps for the cluster. */
     public static Path handOffs(Path root) {
@@ -50,6 +53,7 @@ public record NodeContext(
                 quotas,
                 region,
                 new AtomicLong(),
-                new Forms());
+                new Forms(),
+                new Procedures());
     }
 }

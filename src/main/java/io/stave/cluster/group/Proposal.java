@@ -4,7 +4,7 @@ import com.alipay.sofa.jraft.Closure;
 import com.alipay.sofa.jraft.Status;
 import com.alipay.sofa.jraft.error.RaftError;
 import io.stave.cluster.wire.TransferPace;
-import io.stave.replica.Answer;
+import io.stave.replica.form.Answer;
 import io.stave.service.ServiceException;
 import io.stave.service.ServiceException.Reason;
 import java.util.concurrent.CompletableFuture;

@@ -16,8 +16,8 @@ import io.stave.Stave;
 import io.stave.StaveException;
 import io.stave.cluster.machine.Directories;
 import io.stave.cluster.machine.Progress;
-import io.stave.replica.Answer;
 import io.stave.replica.Replica;
+import io.stave.replica.form.Answer;
 import io.stave.service.ServiceException;
 import io.stave.service.Slots;
 import java.io.IOException;
@@ -235,14 +235,8 @@ public final class ReplicaMachine extends StateMachineAdapter {
     public boolean onSnapshotLoad(SnapshotReader reader) {
         try {
             SnapshotMeta meta = (SnapshotMeta) reader.load();
-            long index = meta.getLastIncludedIndex();
-            loaded = new LogId(index, meta.getLastIncludedTerm());
-            if (replica.applied() < index) {
-                LOG.log(Level.INFO, "taking over the data up to entry " + index + " of the log from a snapshot");
-                replica.replace(() -> exchange(Path.of(reader.getPath(), CHECKPOINT)));
-                replica.skipTo(index);
-                context.divided().run();
-            }
+            LogId last = new LogId(meta.getLastIncludedIndex(), meta.getLastIncludedTerm());
+            takeOver(last, () -> exchange(Path.of(reader.getPath(), CHECKPOINT)));
             if (started) {
                 hasCopy = true;
                 // The engine forgets it, and would keep these files until the next start.
@@ -252,6 +246,23 @@ public final class ReplicaMachine extends StateMachineAdapter {
         } catch (RuntimeException | IOException e) {
             failure = "the data of a snapshot cannot be taken over: " + e.getMessage();
             return false;
+        }
+    }
+
+    /**
+     * Goes on from a snapshot, unless the data is as new.
+     *
+     * @param last entry that is in it
+     * @param exchange puts the copy of the data that it has in the place of this one's
+     */
+    void takeOver(LogId last, Runnable exchange) {
+        long index = last.getIndex();
+        loaded = last;
+        if (replica.applied() < index) {
+            LOG.log(Level.INFO, "taking over the data up to entry " + index + " of the log from a snapshot");
+            replica.replace(exchange);
+            replica.skipTo(index);
+            context.divided().run();
         }
     }
 

@@ -6,9 +6,11 @@ import java.io.IOException;
 import java.nio.file.FileStore;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
-/** What a node asks of its machine: the time, and what is about the disk. */
+/** What a node asks of its machine: the time, what is to be done later, and what is about the disk. */
 public interface Machine {
 
     /** What the machine's clock says, in milliseconds since 1970; may be wrong, and may jump. */
@@ -19,11 +21,26 @@ public interface Machine {
         return System.nanoTime();
     }
 
+    /** Does something later, on another thread. */
+    default void after(long millis, Runnable step) {
+        CompletableFuture.delayedExecutor(millis, TimeUnit.MILLISECONDS).execute(step);
+    }
+
+    /** Completes an answer with something else if it is not there in time. */
+    default <T extends @Nullable Object> void limit(CompletableFuture<T> answer, long millis, T otherwise) {
+        var unused = answer.completeOnTimeout(otherwise, millis, TimeUnit.MILLISECONDS);
+    }
+
     /** How many bytes this process may still write. */
     long usableBytes() throws IOException;
 
     /** How many bytes the disk has. */
     long totalBytes() throws IOException;
+
+    /** Whether there is a store, or anything else. */
+    default boolean has(Path path) {
+        return Files.exists(path);
+    }
 
     /** Opens a store. */
     default Stave open(Path directory, Options options) {

@@ -8,7 +8,7 @@ import io.stave.Range;
 import io.stave.Stave;
 import io.stave.StaveException;
 import io.stave.StaveReader;
-import io.stave.replica.TransactionForm;
+import io.stave.replica.form.TransactionForm;
 import io.stave.service.Command;
 import io.stave.service.HandOff;
 import io.stave.service.Key;
@@ -31,6 +31,7 @@ import java.util.List;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.BiFunction;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -88,18 +89,20 @@ public final class HandOffStore implements AutoCloseable {
             return (HandOff) transaction.commands().get(0);
         }
 
-        /**
-         * {@return the same as if the node had taken it when it last heard of the cluster, so that it gives way to all
-         * that was written since}
-         */
-        public Item atLoss() {
-            return at(Math.min(write().taken(), write().since() + 1));
+        /** {@return the same as if the node had taken it at another time} */
+        private Item at(long taken) {
+            return at(taken, write().sure());
         }
 
-        private Item at(long time) {
-            HandOff later = new HandOff(write().write(), time, write().since());
+        /**
+         * {@return likewise}
+         *
+         * @param sure whether that time can be compared with others
+         */
+        public Item at(long taken, boolean sure) {
+            HandOff moved = new HandOff(write().write(), taken, write().since(), write().known(), sure);
             return new Item(
-                    node, refusal, new Transaction(List.of(later), List.of(), false, transaction.idempotency()));
+                    node, refusal, new Transaction(List.of(moved), List.of(), false, transaction.idempotency()));
         }
 
         private byte[] name() {
@@ -140,7 +143,8 @@ public final class HandOffStore implements AutoCloseable {
 
         /** What is left to be known when all is done. */
         private Item done() {
-            HandOff write = new HandOff(new Command.Delete(write().key()), write().taken(), write().since());
+            HandOff write =
+                    new HandOff(new Command.Delete(write().key()), write().taken(), write().since(), write().known());
             return new Item(
                     node, IS_DONE, new Transaction(List.of(write), List.of(), false, transaction.idempotency()));
         }
@@ -157,6 +161,7 @@ public final class HandOffStore implements AutoCloseable {
 
     private final Path directory;
     private final long mostBytes;
+    private final BiFunction<Path, Options, Stave> opener;
     private final AtomicInteger waiting = new AtomicInteger();
     private final AtomicInteger refused = new AtomicInteger();
     private final AtomicInteger done = new AtomicInteger();
@@ -175,8 +180,18 @@ public final class HandOffStore implements AutoCloseable {
     }
 
     public HandOffStore(Path directory, long mostBytes) {
+        this(directory, mostBytes, Stave::open);
+    }
+
+    /**
+     * Likewise.
+     *
+     * @param opener opens the store in the directory
+     */
+    public HandOffStore(Path directory, long mostBytes, BiFunction<Path, Options, Stave> opener) {
         this.directory = directory;
         this.mostBytes = mostBytes;
+        this.opener = opener;
     }
 
     /** {@return where they are, if there ever were any} */
@@ -214,7 +229,7 @@ public final class HandOffStore implements AutoCloseable {
             throw new ServiceException(Reason.UNAVAILABLE, "this node is being stopped");
         }
         release();
-        Stave opened = Stave.open(directory, Options.defaults().durability(Durability.SYNC));
+        Stave opened = opener.apply(directory, Options.defaults().durability(Durability.SYNC));
         waiting.set(0);
         refused.set(0);
         done.set(0);

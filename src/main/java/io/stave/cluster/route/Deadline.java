@@ -1,33 +1,34 @@
 package io.stave.cluster.route;
 
+import io.stave.cluster.machine.Machine;
 import java.util.concurrent.TimeUnit;
 
 /**
  * Until when a request may be tried again. It is set once, where the request comes in, and holds for all that is done
  * for it: finding the shard, waiting for a leader, and asking one node after the other.
  *
- * @param nanos as {@link System#nanoTime} has it
+ * @param nanos as {@link Machine#nanos} has it
  */
-record Deadline(long nanos) {
+record Deadline(Machine machine, long nanos) {
 
     private static final int PATIENCE_MILLIS = 10_000;
 
     /** Elections and restarts take some seconds. */
-    static Deadline ofRequest() {
-        return in(PATIENCE_MILLIS);
+    static Deadline ofRequest(Machine machine) {
+        return in(PATIENCE_MILLIS, machine);
     }
 
-    static Deadline in(long millis) {
-        return new Deadline(System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(millis));
+    static Deadline in(long millis, Machine machine) {
+        return new Deadline(machine, machine.nanos() + TimeUnit.MILLISECONDS.toNanos(millis));
     }
 
     /** This one, or one in so many milliseconds if that is earlier. */
     Deadline within(long millis) {
-        Deadline other = in(millis);
+        Deadline other = in(millis, machine);
         return other.nanos - nanos < 0 ? other : this;
     }
 
     boolean isOver() {
-        return System.nanoTime() - nanos > 0;
+        return machine.nanos() - nanos > 0;
     }
 }

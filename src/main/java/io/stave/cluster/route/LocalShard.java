@@ -1,22 +1,24 @@
 package io.stave.cluster.route;
 
-import com.google.protobuf.ByteString;
+import com.alipay.sofa.jraft.entity.PeerId;
 import io.stave.Stats;
 import io.stave.StaveException;
 import io.stave.cluster.group.ClusterClock;
 import io.stave.cluster.group.Contact;
 import io.stave.cluster.group.GroupContext;
 import io.stave.cluster.group.Member;
-import io.stave.cluster.wire.Network;
-import io.stave.replica.Answer;
-import io.stave.replica.Question;
+import io.stave.cluster.machine.Machine;
+import io.stave.replica.Due;
 import io.stave.replica.Replica;
 import io.stave.replica.ReplicaState;
+import io.stave.replica.procedures.Procedures;
+import io.stave.replica.procedures.Turns;
 import io.stave.service.Command;
 import io.stave.service.HandOff;
 import io.stave.service.Key;
 import io.stave.service.KeyValueService.Consistency;
 import io.stave.service.KeyValueService.Download;
+import io.stave.service.Procedure;
 import io.stave.service.ServiceException;
 import io.stave.service.ServiceException.Reason;
 import io.stave.service.Slots;
@@ -39,13 +41,21 @@ public final class LocalShard implements Shard, AutoCloseable {
     /** By so much the time of day may be wrong that the log has; clocks of nodes agree about as well. */
     private static final long MOST_WRONG_MILLIS = 250;
 
+    /** After so long without an answer a node says that it is not ready. A network that fails is noticed before. */
+    private static final int UNREADY_MILLIS = 3_000;
+
     /** Changes nothing, but brings the time at which it is appended to all replicas. */
     private static final Transaction TIME = new Transaction(List.of(), List.of(), false, null);
 
     private final GroupContext context;
     private final Runnable check;
-    private final Leader leader;
+    private final ShardClient client;
+    private final Freshness freshness;
+    private final LeaderService service;
+    private final LeaderClient leader;
     private final Supervisor supervisor;
+    private final Turns turns = new Turns();
+    private final Calls calls;
 
     /** How much data the store had when somebody looked last. */
     private volatile long bytes;
@@ -55,6 +65,9 @@ public final class LocalShard implements Shard, AutoCloseable {
 
     /** How far the log was behind the time of day when keys last followed that; null if this node has not led since. */
     private volatile @Nullable Long followed;
+
+    /** Behind which record the keys are that have not followed it yet; null if all have. */
+    private volatile byte @Nullable [] corrected;
 
     private volatile boolean catchingUp;
 
@@ -66,14 +79,21 @@ public final class LocalShard implements Shard, AutoCloseable {
     /**
      * Starts this node's part.
      *
+     * @param client asks other nodes about the group
+     * @param starter starts its engine
      * @param check throws where this node must not answer anybody
      * @param disconnect ends the connections from other nodes
      */
-    LocalShard(GroupContext context, Network network, Runnable check, Runnable disconnect) {
+    public LocalShard(
+            GroupContext context, ShardClient client, Member.Starter starter, Runnable check, Runnable disconnect) {
         this.context = context;
         this.check = check;
-        this.leader = new Leader(new ShardClient(network, context.number()), context.node(), () -> null, this::trusted);
-        this.supervisor = new Supervisor(context, network, leader::execute, disconnect);
+        this.client = client;
+        this.freshness = new Freshness(client, context.node(), this::trusted);
+        this.service = new LeaderService(this::trusted, freshness, turns);
+        this.leader = new LeaderClient(client, context.node(), () -> trusted().leader(), service);
+        this.supervisor = new Supervisor(context, starter, leader::execute, disconnect);
+        this.calls = new Calls(client, () -> member().leader());
         lookForMembership();
     }
 
@@ -95,12 +115,30 @@ public final class LocalShard implements Shard, AutoCloseable {
         return supervisor;
     }
 
-    public Leader leader() {
+    /** Asks other nodes about the group. */
+    public ShardClient client() {
+        return client;
+    }
+
+    public LeaderClient leader() {
         return leader;
+    }
+
+    LeaderService service() {
+        return service;
+    }
+
+    public Freshness freshness() {
+        return freshness;
     }
 
     public Member member() {
         return supervisor.member();
+    }
+
+    /** Why requests that need a leader would fail on this node; null if they would not, as far as it knows. */
+    public @Nullable String trouble() {
+        return freshness.isOld() || contact().silentMillis() > UNREADY_MILLIS ? leader.problem() : null;
     }
 
     /** This node's part, to rely on its data. */
@@ -110,6 +148,15 @@ public final class LocalShard implements Shard, AutoCloseable {
             throw new ServiceException(Reason.MOVED, "this node has no replica of the shard any more; ask another");
         }
         return supervisor.trusted();
+    }
+
+    /** Completes with the replica here when it has all that was acknowledged before the call. */
+    public CompletableFuture<Replica> upToDate() {
+        return upToDate(Deadline.ofRequest(machine()));
+    }
+
+    private CompletableFuture<Replica> upToDate(Deadline deadline) {
+        return leader.untilLed(deadline, freshness::upToDateOrNot);
     }
 
     /** The time by which keys expire, by the clock of the log. */
@@ -125,7 +172,7 @@ public final class LocalShard implements Shard, AutoCloseable {
                 return isOver(value) ? null : value;
             });
         }
-        return leader.upToDate(deadline).thenCompose(replica -> {
+        return upToDate(deadline).thenCompose(replica -> {
             Value value = replica.get(key);
             return isOver(value)
                     ? afterNow(deadline).thenApply(later -> later.get(key))
@@ -159,7 +206,7 @@ public final class LocalShard implements Shard, AutoCloseable {
 
     /** Keys expire by the time of the log, which stands still while nobody writes. */
     private CompletableFuture<Replica> afterNow(Deadline deadline) {
-        return leader.execute(TIME, deadline).thenCompose(appended -> leader.upToDate(deadline));
+        return leader.execute(TIME, deadline).thenCompose(appended -> upToDate(deadline));
     }
 
     @Override
@@ -170,20 +217,73 @@ public final class LocalShard implements Shard, AutoCloseable {
                     ? read(consistency, replica -> replica.get(transaction, now()), deadline)
                     : get(transaction, deadline);
         }
+        return turns.pass(transaction, () -> write(transaction, consistency, deadline));
+    }
+
+    private CompletableFuture<Outcome> write(Transaction transaction, Consistency consistency, Deadline deadline) {
         if (consistency == Consistency.ONE) {
             return leader.executeOrGiveUp(transaction, deadline);
         }
         CompletableFuture<Outcome> done = leader.execute(transaction, deadline);
         return consistency == Consistency.ALL
                 ? done.thenCompose(outcome -> outcome.results().stream().anyMatch(result -> result.version() > 0)
-                        ? leader.everywhere().thenApply(confirmed -> outcome)
+                        ? freshness.everywhere().thenApply(confirmed -> outcome)
                         : CompletableFuture.completedFuture(outcome))
                 : done;
     }
 
+    @Override
+    public CompletableFuture<List<byte[]>> call(List<Procedure.Call> wanted, Deadline deadline) {
+        return Retry.until(
+                deadline,
+                () -> {
+                    Member here = trusted();
+                    PeerId known = here.leader();
+                    if (here.leads()) {
+                        return context.node()
+                                .procedures()
+                                .call(wanted, new Led())
+                                .thenApply(answers -> answers);
+                    }
+                    return known == null || deadline.isOver()
+                            ? CompletableFuture.completedFuture(null)
+                            : calls.call(wanted, deadline).thenApply(answers -> answers);
+                },
+                calls::unanswered);
+    }
+
+    /** This shard, which this node leads, as procedures use it. */
+    private final class Led implements Procedures.Shard {
+        @Override
+        public Replica replica() {
+            Member here = trusted();
+            if (!here.leads()) { // and turns are taken elsewhere
+                throw new ServiceException(Reason.MOVED, "another node leads the shard by now; nothing was done");
+            }
+            return here.replica();
+        }
+
+        @Override
+        public long now() {
+            return LocalShard.this.now();
+        }
+
+        @Override
+        public Turns turns() {
+            return turns;
+        }
+
+        @Override
+        public CompletableFuture<Outcome> execute(Transaction transaction) {
+            return transaction.onlyReads()
+                    ? get(transaction, Deadline.ofRequest(machine()))
+                    : leader.execute(transaction, Deadline.ofRequest(machine()));
+        }
+    }
+
     /** Reads need no entry of the log, unless one has to say that a key has expired. */
     private CompletableFuture<Outcome> get(Transaction reads, Deadline deadline) {
-        return leader.upToDate(deadline).thenCompose(replica -> {
+        return upToDate(deadline).thenCompose(replica -> {
             Outcome outcome = replica.get(reads, 0);
             boolean isOver = outcome.results().stream().anyMatch(result -> isOver(result.value()))
                     || reads.requirements().stream().anyMatch(required -> isOver(replica.get(required.key())));
@@ -195,17 +295,25 @@ public final class LocalShard implements Shard, AutoCloseable {
 
     /** Reads on a thread that may wait for the disk. */
     public <T> CompletableFuture<T> read(Consistency consistency, Function<Replica, T> read) {
-        return read(consistency, read, Deadline.ofRequest());
+        return read(consistency, read, Deadline.ofRequest(machine()));
     }
 
     private <T> CompletableFuture<T> read(Consistency consistency, Function<Replica, T> read, Deadline deadline) {
-        CompletableFuture<Replica> source = consistency == Consistency.ONE
+        return source(consistency, deadline).thenApplyAsync(read, context.node().workers());
+    }
+
+    private CompletableFuture<Replica> source(Consistency consistency, Deadline deadline) {
+        return consistency == Consistency.ONE
                 ? here(replica -> replica)
-                : leader.upToDate(deadline)
+                : upToDate(deadline)
                         .thenCompose(replica -> now() - replica.time() > STALE_MILLIS
                                 ? afterNow(deadline)
                                 : CompletableFuture.completedFuture(replica));
-        return source.thenApplyAsync(read, context.node().workers());
+    }
+
+    @Override
+    public Machine machine() {
+        return context.node().machine();
     }
 
     @Override
@@ -215,7 +323,8 @@ public final class LocalShard implements Shard, AutoCloseable {
 
     @Override
     public <T> CompletableFuture<T> ask(Question<T> question, Consistency consistency, Deadline deadline) {
-        return read(consistency, question::ask, deadline);
+        return source(consistency, deadline)
+                .thenCompose(replica -> question.answer(replica, context.node().workers()));
     }
 
     @Override
@@ -228,23 +337,7 @@ public final class LocalShard implements Shard, AutoCloseable {
         int sure = member().voters().size() / 2 + 1;
         return wanted <= sure
                 ? CompletableFuture.completedFuture(sure)
-                : leader.confirmed(wanted, millis).thenApply(confirmed -> Math.max(sure, confirmed));
-    }
-
-    /** Answers another node, which has no replica of its own. */
-    public CompletableFuture<ByteString> reply(byte what, ByteString request) {
-        return switch (what) {
-            case ShardClient.WRITE -> leader.reply(request);
-            case ShardClient.READ -> RemoteShard.answer(this, request);
-            case ShardClient.QUESTION -> RemoteShard.answerQuestion(this, request);
-            case ShardClient.CONFIRM ->
-                leader.everywhere()
-                        .handle((done, failure) -> failure == null
-                                ? ByteString.copyFrom(new byte[] {1})
-                                : ByteString.copyFrom(Answer.refused(RemoteShard.refusal(failure))
-                                        .encode()));
-            default -> CompletableFuture.completedFuture(ByteString.EMPTY);
-        };
+                : freshness.confirmed(wanted, millis).thenApply(confirmed -> Math.max(sure, confirmed));
     }
 
     /** Looks what the data takes on the disk, which may take a while. */
@@ -296,7 +389,7 @@ public final class LocalShard implements Shard, AutoCloseable {
         }
         agreeOnTimeOfDay();
         if (isMember && !member().hasFailed()) {
-            leader.checkLag(context.number() == GroupContext.HOME);
+            freshness.checkLag(context.number() == GroupContext.HOME);
         }
     }
 
@@ -318,9 +411,17 @@ public final class LocalShard implements Shard, AutoCloseable {
         long behind = member.replica().state().behind();
         if (!member.leads()) {
             followed = null;
-        } else if (followed == null || followed != behind) {
+            return;
+        }
+        if (followed == null || followed != behind) {
             followed = behind;
-            member.replica().follow(context.clock().millis()).forEach(leader::execute);
+            corrected = Due.beginning();
+        }
+        byte[] after = corrected;
+        if (after != null) {
+            Due.Corrections next = member.replica().correct(context.clock().millis(), after);
+            next.changes().forEach(leader::execute);
+            corrected = next.last();
         }
     }
 
@@ -328,7 +429,7 @@ public final class LocalShard implements Shard, AutoCloseable {
         try {
             followTimeOfDay();
             member().replica().recount();
-        } catch (StaveException e) {
+        } catch (StaveException | ServiceException e) {
             // The store is being opened again, and counts then.
         }
     }
@@ -340,10 +441,10 @@ public final class LocalShard implements Shard, AutoCloseable {
         }
     }
 
-    /** Has another node lead before this one stops, or where it goes on; as {@link Leader#resign}. */
+    /** Has another node lead before this one stops, or where it goes on; as {@link LeaderService#resign}. */
     public void resign(BooleanSupplier handOver, boolean stays) {
         try {
-            leader.resign(handOver, stays);
+            service.resign(handOver, stays);
         } catch (ServiceException e) {
             // Its data is not to be trusted, and it leads nobody.
         }

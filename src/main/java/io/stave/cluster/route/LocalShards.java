@@ -4,7 +4,6 @@ import com.alipay.sofa.jraft.conf.Configuration;
 import com.alipay.sofa.jraft.entity.PeerId;
 import com.google.protobuf.Struct;
 import io.stave.StaveException;
-import io.stave.cluster.control.Coordinator;
 import io.stave.cluster.group.GroupContext;
 import io.stave.cluster.group.Member;
 import io.stave.cluster.group.NodeContext;
@@ -40,9 +39,9 @@ import java.util.function.IntPredicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The replicas of groups that are on this node: starts them, makes new ones when a group gives slots away or the
- * {@link Coordinator} wants one here, and deletes them. One that cannot be opened is tried again at longer and longer
- * pauses.
+ * The replicas of groups that are on this node: starts them, makes new ones when a group gives slots away or the node
+ * that leads the cluster wants one here, and deletes them. One that cannot be opened is tried again at longer and
+ * longer pauses.
  *
  * <p>A replica has a directory of its own, which is there whole or not at all. It says by what name the others in the
  * group know this node: each replica has another one, so that none votes for what an earlier one has agreed to.
@@ -51,7 +50,7 @@ public final class LocalShards implements AutoCloseable {
 
     private static final Logger LOG = System.getLogger("io.stave");
 
-    /** What {@link Control} is asked for by {@link Coordinator}. */
+    /** What {@link Control} is asked for by the node that leads the cluster. */
     public static final String HOST = "host";
 
     public static final String DROP = "drop";
@@ -146,12 +145,17 @@ public final class LocalShards implements AutoCloseable {
         this.check = check;
         this.disconnect = disconnect;
         this.isLed = isLed;
-        this.home = new LocalShard(
-                GroupContext.of(GroupContext.HOME, root, self, node, () -> divided(GroupContext.HOME)),
-                network,
+        this.home = open(GroupContext.of(GroupContext.HOME, root, self, node, () -> divided(GroupContext.HOME)));
+        directories.find().forEach((number, name) -> waiting.put(number, new Waiting(name)));
+    }
+
+    private LocalShard open(GroupContext context) {
+        return new LocalShard(
+                context,
+                new ShardClient(network::call, context.number()),
+                (group, log, listener, takesPart) -> Member.start(group, network, log, listener, takesPart),
                 check,
                 disconnect);
-        directories.find().forEach((number, name) -> waiting.put(number, new Waiting(name)));
     }
 
     /** Starts the others in the background. */
@@ -192,8 +196,7 @@ public final class LocalShards implements AutoCloseable {
             return null; // It was given up.
         }
         try {
-            LocalShard started =
-                    new LocalShard(context(number, directories.of(number), replica.name), network, check, disconnect);
+            LocalShard started = open(context(number, directories.of(number), replica.name));
             open.put(number, started);
             waiting.remove(number);
             if (!replica.problem.isEmpty()) {

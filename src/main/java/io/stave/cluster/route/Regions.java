@@ -4,6 +4,7 @@ import com.alipay.sofa.jraft.entity.PeerId;
 import com.google.protobuf.InvalidProtocolBufferException;
 import com.google.protobuf.Struct;
 import io.stave.cluster.wire.Fields;
+import io.stave.replica.Replica;
 import io.stave.service.Key;
 import io.stave.service.Value;
 import java.util.Map;
@@ -23,6 +24,12 @@ public record Regions(long version, String primary, String changing, Map<String,
     public static final Key KEY = Key.ofServers("regions");
 
     public static final Regions NONE = new Regions(0, "", "", Map.of());
+
+    /** What a replica of the group of all nodes has. */
+    public static Regions read(Replica replica) {
+        Value record = replica.get(KEY);
+        return record == null ? NONE : decode(record);
+    }
 
     /** The region of a member; empty if it has named none. */
     public String of(PeerId member) {

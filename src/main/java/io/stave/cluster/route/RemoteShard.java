@@ -4,18 +4,18 @@ import com.alipay.sofa.jraft.entity.PeerId;
 import com.alipay.sofa.jraft.util.Endpoint;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.UnsafeByteOperations;
-import io.stave.cluster.control.Members;
 import io.stave.cluster.group.Contact;
 import io.stave.cluster.group.GroupContext;
 import io.stave.cluster.group.NodeContext;
-import io.stave.cluster.wire.Network;
-import io.stave.replica.Answer;
-import io.stave.replica.Question;
-import io.stave.replica.TransactionForm;
+import io.stave.cluster.machine.Machine;
+import io.stave.cluster.members.Members;
+import io.stave.replica.form.Answer;
+import io.stave.replica.form.TransactionForm;
 import io.stave.service.Command;
 import io.stave.service.Key;
 import io.stave.service.KeyValueService.Consistency;
 import io.stave.service.KeyValueService.Download;
+import io.stave.service.Procedure;
 import io.stave.service.ServiceException;
 import io.stave.service.ServiceException.Reason;
 import io.stave.service.Transaction;
@@ -26,10 +26,8 @@ import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CompletionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
-import java.util.function.Function;
 import java.util.function.IntSupplier;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -37,47 +35,44 @@ import org.jspecify.annotations.Nullable;
 /** A shard of which this node has no replica: others answer. */
 public final class RemoteShard implements Shard {
 
-    private static final Consistency[] LEVELS = Consistency.values();
-
     /** For so long an answer is waited for, and other nodes work on what they are asked. */
-    private static final int ANSWER_MILLIS = 3_000;
+    static final int ANSWER_MILLIS = 3_000;
 
     private static final int CONFIRMED_MILLIS = 20_000;
 
     /** For what takes longer the more keys there are. If the node is lost meanwhile, {@link Members} ends the call. */
     private static final long LONG_ANSWER_MILLIS = TimeUnit.HOURS.toMillis(1);
 
-    /** What a reply begins with: an answer, or why there is none. */
-    private static final byte ANSWERED = 1;
-
-    private static final byte REFUSED = 2;
-
     private final ShardClient client;
+    private final Machine machine;
     private final Supplier<@Nullable PeerId> leads;
-    private final Leader writes;
+    private final LeaderClient writes;
     private final Supplier<List<Endpoint>> nodes;
     private final IntSupplier voters;
+    private final Calls calls;
 
     /**
      * Creates it.
      *
+     * @param client asks other nodes about the shard
      * @param node what all groups on this node share
      * @param leads says who leads, as far as is known
      * @param nodes that have a replica; where it may be old, the first of them is asked
      * @param voters how many of them vote
      */
     RemoteShard(
-            Network network,
-            int number,
+            ShardClient client,
             NodeContext node,
             Supplier<@Nullable PeerId> leads,
             Supplier<List<Endpoint>> nodes,
             IntSupplier voters) {
-        this.client = new ShardClient(network, number);
+        this.client = client;
+        this.machine = node.machine();
         this.leads = leads;
-        this.writes = new Leader(client, node, leads, () -> null);
+        this.writes = new LeaderClient(client, node, leads, null);
         this.nodes = nodes;
         this.voters = voters;
+        this.calls = new Calls(client, leads);
     }
 
     @Override
@@ -90,7 +85,7 @@ public final class RemoteShard implements Shard {
     public CompletableFuture<Outcome> execute(Transaction transaction, Consistency consistency, Deadline deadline) {
         if (transaction.onlyReads()) {
             byte[] encoded = TransactionForm.encode(transaction);
-            ServiceException tooLong = Leader.tooLong(encoded);
+            ServiceException tooLong = LeaderClient.tooLong(encoded);
             return tooLong != null
                     ? CompletableFuture.failedFuture(tooLong)
                     : read(ShardClient.READ, consistency, encoded, ANSWER_MILLIS, deadline, in -> Answer.decode(in)
@@ -103,6 +98,16 @@ public final class RemoteShard implements Shard {
         return consistency == Consistency.ALL
                 ? done.thenCompose(outcome -> confirm().thenApply(confirmed -> outcome))
                 : done;
+    }
+
+    @Override
+    public Machine machine() {
+        return machine;
+    }
+
+    @Override
+    public CompletableFuture<List<byte[]>> call(List<Procedure.Call> wanted, Deadline deadline) {
+        return calls.call(wanted, deadline);
     }
 
     @Override
@@ -151,7 +156,7 @@ public final class RemoteShard implements Shard {
         return new Download() {
             @Override
             public CompletableFuture<byte[]> read(long position, int length) {
-                return ask(new Question.Piece(value, position, length), Consistency.ONE, Deadline.ofRequest());
+                return ask(new Question.Piece(value, position, length), Consistency.ONE, Deadline.ofRequest(machine));
             }
 
             @Override
@@ -216,7 +221,7 @@ public final class RemoteShard implements Shard {
     /** Reads what a node has answered; null if another one may give a better answer. */
     static <T> @Nullable T decode(Endpoint node, ByteString reply, Decoder<T> decoder) {
         try (DataInputStream in = new DataInputStream(reply.newInput())) {
-            if (in.readByte() == ANSWERED) {
+            if (in.readByte() == ShardService.ANSWERED) {
                 return decoder.decode(in);
             }
             Outcome refused = Answer.decode(in).get();
@@ -231,48 +236,8 @@ public final class RemoteShard implements Shard {
         }
     }
 
-    /** Answers {@link #execute} of another node from a replica of this one. */
-    static CompletableFuture<ByteString> answer(Shard shard, ByteString request) {
-        return reply(request, wanted -> shard.execute(
-                        TransactionForm.read(wanted), LEVELS[request.byteAt(0)], Deadline.in(ANSWER_MILLIS))
-                .thenApply(outcome -> Answer.of(outcome).encode()));
-    }
-
-    /** Answers {@link #ask} of another node. */
-    static CompletableFuture<ByteString> answerQuestion(Shard shard, ByteString request) {
-        return reply(request, wanted -> {
-            try {
-                return answer(shard, Question.decode(wanted), LEVELS[request.byteAt(0)]);
-            } catch (IOException e) {
-                return CompletableFuture.failedFuture(e);
-            }
-        });
-    }
-
-    private static <T> CompletableFuture<byte[]> answer(Shard shard, Question<T> question, Consistency consistency) {
-        return shard.ask(question, consistency, Deadline.in(ANSWER_MILLIS)).thenApply(question::encode);
-    }
-
-    private static CompletableFuture<ByteString> reply(
-            ByteString request, Function<byte[], CompletableFuture<byte[]>> answer) {
-        CompletableFuture<byte[]> found;
-        try {
-            found = answer.apply(request.substring(1).toByteArray());
-        } catch (RuntimeException e) {
-            found = CompletableFuture.failedFuture(e);
-        }
-        return found.handle((bytes, failure) -> failure == null
-                ? reply(ANSWERED, bytes)
-                : reply(REFUSED, Answer.refused(refusal(failure)).encode()));
-    }
-
-    private static ByteString reply(byte kind, byte[] bytes) {
-        return ByteString.copyFrom(new byte[] {kind}).concat(UnsafeByteOperations.unsafeWrap(bytes));
-    }
-
     public static ServiceException refusal(Throwable failure) {
-        Throwable cause =
-                failure instanceof CompletionException && failure.getCause() != null ? failure.getCause() : failure;
+        Throwable cause = ServiceException.cause(failure);
         return cause instanceof ServiceException known
                 ? known
                 : new ServiceException(Reason.UNAVAILABLE, String.valueOf(cause.getMessage()), cause);

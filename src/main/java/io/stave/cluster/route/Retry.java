@@ -2,9 +2,6 @@ package io.stave.cluster.route;
 
 import io.stave.service.ServiceException;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CompletionException;
-import java.util.concurrent.Executor;
-import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -12,7 +9,6 @@ import org.jspecify.annotations.Nullable;
 final class Retry {
 
     private static final int PAUSE_MILLIS = 20;
-    private static final Executor LATER = CompletableFuture.delayedExecutor(PAUSE_MILLIS, TimeUnit.MILLISECONDS);
 
     private Retry() {}
 
@@ -42,16 +38,13 @@ final class Retry {
         }
         var unused = tried.whenComplete((result, failure) -> {
             if (failure != null) {
-                done.completeExceptionally(
-                        failure instanceof CompletionException && failure.getCause() != null
-                                ? failure.getCause()
-                                : failure);
+                done.completeExceptionally(ServiceException.cause(failure));
             } else if (result != null) {
                 done.complete(result);
             } else if (deadline.isOver()) {
                 done.completeExceptionally(otherwise.get());
             } else {
-                LATER.execute(() -> attempt(deadline, attempt, otherwise, done));
+                deadline.machine().after(PAUSE_MILLIS, () -> attempt(deadline, attempt, otherwise, done));
             }
         });
     }

@@ -6,7 +6,6 @@ import static java.util.stream.Collectors.toList;
 
 import io.stave.cluster.group.GroupContext;
 import io.stave.cluster.route.ShardMap.Part;
-import io.stave.replica.Question;
 import io.stave.service.Command;
 import io.stave.service.Key;
 import io.stave.service.KeyValueService.Consistency;
@@ -14,6 +13,7 @@ import io.stave.service.KeyValueService.Download;
 import io.stave.service.KeyValueService.Item;
 import io.stave.service.KeyValueService.Page;
 import io.stave.service.Namespace;
+import io.stave.service.Procedure.Call;
 import io.stave.service.Result;
 import io.stave.service.ServiceException;
 import io.stave.service.ServiceException.Reason;
@@ -41,10 +41,14 @@ public final class Router {
 
     private static final int CLEARED_TOGETHER = 1_000;
 
-    private final Shards shards;
+    private final ShardSource shards;
 
-    public Router(Shards shards) {
+    public Router(ShardSource shards) {
         this.shards = shards;
+    }
+
+    private Deadline deadline() {
+        return Deadline.ofRequest(shards.home().machine());
     }
 
     /** The number of the shard that has a key. */
@@ -98,10 +102,33 @@ public final class Router {
         int number = transaction.commands().isEmpty()
                 ? GroupContext.HOME
                 : number(transaction.commands().get(0).key());
-        return begin(() -> execute(shards.shard(number), transaction, consistency, Deadline.ofRequest()))
+        return begin(() -> execute(shards.shard(number), transaction, consistency, deadline()))
                 // If they are in several slots, they may be in several shards by now: the caller sends them one by one.
                 .exceptionallyCompose(failure ->
                         isMoved(failure) ? execute(transaction, consistency) : CompletableFuture.failedFuture(failure));
+    }
+
+    public CompletableFuture<List<byte[]>> call(List<Call> calls) {
+        return untilFound(deadline -> {
+            ShardMap map = shards.map();
+            if (!map.isDivided()) {
+                return shards.home().call(calls, deadline);
+            }
+            int number = map.of(Slots.of(calls.get(0).keys()));
+            int count = 1;
+            while (count < calls.size() && isIn(number, map, calls.get(count).keys())) {
+                count++;
+            }
+            return shards.shard(number).call(calls.subList(0, count), deadline);
+        });
+    }
+
+    private static boolean isIn(int number, ShardMap map, List<Key> keys) {
+        try {
+            return map.of(Slots.of(keys)) == number;
+        } catch (ServiceException e) {
+            return false; // which is to be said when its turn comes
+        }
     }
 
     private static boolean isMoved(Throwable failure) {
@@ -114,7 +141,7 @@ public final class Router {
     /** Asks again while a shard says that another one has the keys. */
     private <T extends @Nullable Object> CompletableFuture<T> untilFound(
             Function<Deadline, CompletableFuture<T>> call) {
-        Deadline deadline = Deadline.ofRequest();
+        Deadline deadline = deadline();
         CompletableFuture<T> first = begin(() -> call.apply(deadline));
         if (first.isDone() && !first.isCompletedExceptionally()) {
             return first;

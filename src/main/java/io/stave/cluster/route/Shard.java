@@ -2,15 +2,17 @@ package io.stave.cluster.route;
 
 import io.stave.cluster.group.Contact;
 import io.stave.cluster.handoff.HandOffs;
-import io.stave.replica.Question;
+import io.stave.cluster.machine.Machine;
 import io.stave.service.Key;
 import io.stave.service.KeyValueService;
 import io.stave.service.KeyValueService.Consistency;
 import io.stave.service.KeyValueService.Download;
+import io.stave.service.Procedure;
 import io.stave.service.ServiceException.Reason;
 import io.stave.service.Transaction;
 import io.stave.service.Transaction.Outcome;
 import io.stave.service.Value;
+import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
@@ -27,8 +29,14 @@ public interface Shard {
 
     /** Likewise, for what no client has asked for. */
     default CompletableFuture<Outcome> execute(Transaction transaction, Consistency consistency) {
-        return execute(transaction, consistency, Deadline.ofRequest());
+        return execute(transaction, consistency, Deadline.ofRequest(machine()));
     }
+
+    /** That of this node, by whose clock deadlines count. */
+    Machine machine();
+
+    /** Runs procedures where the shard is led, as {@link KeyValueService#call}. */
+    CompletableFuture<List<byte[]>> call(List<Procedure.Call> calls, Deadline deadline);
 
     /** Whether it can be reached, which {@link #execute} finds out at {@link Consistency#ONE}. */
     Contact contact();

@@ -6,8 +6,10 @@ import com.google.protobuf.Struct;
 import io.stave.cluster.group.GroupContext;
 import io.stave.cluster.node.NodeFile;
 import io.stave.cluster.wire.Fields;
+import io.stave.replica.Replica;
 import io.stave.service.Key;
 import io.stave.service.Slots;
+import io.stave.service.Value;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.TreeMap;
@@ -66,12 +68,18 @@ public record ShardMap(long version, int next, int wanted, List<Part> parts, Lis
     }
 
     /** All data is in the group of all nodes. */
-    static final ShardMap WHOLE = new ShardMap(
+    public static final ShardMap WHOLE = new ShardMap(
             0,
             GroupContext.HOME + 1,
             0,
             List.of(new Part(GroupContext.HOME, Slots.ALL, List.of(), List.of(), 0, 0, 0)),
             List.of());
+
+    /** The map as a replica of the group of all nodes has it: this one, if nobody has changed it. */
+    ShardMap newest(Replica home) {
+        Value record = home.get(KEY);
+        return record == null || record.version() == version ? this : decode(record.bytes(), record.version());
+    }
 
     /** Whether there are shards, or are to be soon: then what is used together has to lie in one slot. */
     public boolean isDivided() {
@@ -161,7 +169,7 @@ public record ShardMap(long version, int next, int wanted, List<Part> parts, Lis
                 .toByteArray();
     }
 
-    static ShardMap decode(byte[] encoded, long version) {
+    public static ShardMap decode(byte[] encoded, long version) {
         Struct fields;
         try {
             fields = Struct.parseFrom(encoded);

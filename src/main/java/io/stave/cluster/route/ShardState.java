@@ -10,7 +10,6 @@ import io.stave.cluster.group.Member;
 import io.stave.cluster.node.NodeFile;
 import io.stave.cluster.wire.Fields;
 import java.util.List;
-import java.util.stream.Stream;
 
 /**
  * How a replica of a shard is, as its node says.
@@ -40,11 +39,6 @@ public record ShardState(
         String problem,
         boolean stopped,
         Result compared) {
-
-    /** All who are in the group, as far as is known. */
-    List<PeerId> all() {
-        return Stream.concat(members.stream(), learners.stream()).toList();
-    }
 
     public static Struct encode(LocalShard shard) {
         Member member = shard.member();

@@ -2,7 +2,6 @@ package io.stave.cluster.route;
 
 import com.alipay.sofa.jraft.entity.PeerId;
 import com.alipay.sofa.jraft.util.Endpoint;
-import io.stave.cluster.control.Coordinator;
 import io.stave.cluster.group.GroupContext;
 import io.stave.cluster.group.Member;
 import io.stave.cluster.route.ShardMap.Part;
@@ -14,23 +13,30 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** What the nodes have said last of the shards, for {@link Coordinator} and for people. */
+/**
+ * Who is in which group at one moment, as the nodes have said last: for those who decide about the cluster, and for
+ * people.
+ */
 public final class ShardView {
 
-    private final Member home;
+    private final List<PeerId> voters;
+    private final List<PeerId> learners;
     private final Map<Endpoint, List<ShardState>> replicas;
     private final Map<Integer, ShardState> leaders = new HashMap<>();
 
     /**
      * Creates it.
      *
-     * @param home this node's part in the group of all nodes
+     * @param voters who votes in the group of all nodes
+     * @param learners who only has its data
      * @param replicas what the nodes that answer have
      */
-    public ShardView(Member home, Map<Endpoint, List<ShardState>> replicas) {
-        this.home = home;
+    public ShardView(List<PeerId> voters, List<PeerId> learners, Map<Endpoint, List<ShardState>> replicas) {
+        this.voters = voters;
+        this.learners = learners;
         this.replicas = replicas;
         replicas.values().stream()
                 .flatMap(List::stream)
@@ -41,6 +47,11 @@ public final class ShardView {
                         leaders.put(leader.number(), leader);
                     }
                 });
+    }
+
+    /** What is known now on a node that is in the group of all nodes. */
+    public static ShardView of(Member home, Map<Endpoint, List<ShardState>> replicas) {
+        return new ShardView(home.voters(), home.learners(), replicas);
     }
 
     public Map<Endpoint, List<ShardState>> replicas() {
@@ -65,19 +76,18 @@ public final class ShardView {
     /** Who votes in a group; empty if nobody leads it, or it is not known. */
     public List<PeerId> group(int number) {
         ShardState leader = leaders.get(number);
-        return number == GroupContext.HOME ? home.voters() : leader == null ? List.of() : leader.members();
+        return number == GroupContext.HOME ? voters : leader == null ? List.of() : leader.members();
     }
 
     /** Who has its data and does not vote. */
     public List<PeerId> learners(int number) {
         ShardState leader = leaders.get(number);
-        return number == GroupContext.HOME ? home.learners() : leader == null ? List.of() : leader.learners();
+        return number == GroupContext.HOME ? learners : leader == null ? List.of() : leader.learners();
     }
 
     /** Both. */
     public List<PeerId> all(int number) {
-        ShardState leader = leaders.get(number);
-        return number == GroupContext.HOME ? home.members() : leader == null ? List.of() : leader.all();
+        return Stream.concat(group(number).stream(), learners(number).stream()).toList();
     }
 
     public @Nullable ShardState leader(int number) {
@@ -126,9 +136,19 @@ public final class ShardView {
                         || !there.get().name().equals(member));
     }
 
-    /** What is left of a group that nobody leads, the replica with the most first. */
+    /**
+     * What is left of a group that nobody leads, the replica with the most first. One that follows somebody does not
+     * say what it has last: then it is led, though the leader's node may not answer.
+     */
     public List<ShardState> left(int number) {
-        return leaders.containsKey(number)
+        boolean isLed = leaders.containsKey(number)
+                || replicas.values().stream()
+                        .flatMap(List::stream)
+                        .anyMatch(replica -> replica.number() == number
+                                && !replica.stopped()
+                                && replica.applied() > 0
+                                && replica.last().getIndex() == 0);
+        return isLed
                 ? List.of()
                 : replicas.values().stream()
                         .flatMap(List::stream)
@@ -157,12 +177,16 @@ public final class ShardView {
         return left <= voters.size() / 2;
     }
 
-    /** Whether a new shard's replica may still have to be made from the data that its node has of the parent. */
+    /**
+     * Whether a new shard's replica may still have to be made from the data that its node has of the parent. One that
+     * is there and not to be trusted never is.
+     */
     public boolean mayBeMade(PeerId member, Part part) {
-        return part.parent() == GroupContext.HOME
-                ? home.members().contains(member)
-                : replica(member.getEndpoint(), part.parent())
-                        .filter(parent -> parent.name().equals(member))
-                        .isPresent();
+        return replica(member.getEndpoint(), part.number()).isEmpty()
+                && (part.parent() == GroupContext.HOME
+                        ? all(GroupContext.HOME).contains(member)
+                        : replica(member.getEndpoint(), part.parent())
+                                .filter(parent -> parent.name().equals(member) && !parent.stopped())
+                                .isPresent());
     }
 }

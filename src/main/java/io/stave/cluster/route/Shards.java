@@ -1,29 +1,23 @@
 package io.stave.cluster.route;
 
 import com.alipay.sofa.jraft.entity.PeerId;
-import com.alipay.sofa.jraft.rpc.RpcContext;
-import com.alipay.sofa.jraft.rpc.RpcProcessor;
 import com.alipay.sofa.jraft.util.Endpoint;
-import com.google.protobuf.ByteString;
-import com.google.protobuf.BytesValue;
 import com.google.protobuf.Struct;
 import io.stave.cluster.group.GroupContext;
 import io.stave.cluster.group.Leadership;
 import io.stave.cluster.group.NodeContext;
+import io.stave.cluster.node.KnownLogs;
 import io.stave.cluster.route.ShardMap.Part;
 import io.stave.cluster.wire.Control;
 import io.stave.cluster.wire.Network;
 import io.stave.service.ServiceException;
 import io.stave.service.ShardInfo;
-import io.stave.service.Value;
-import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.Collection;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
-import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentMap;
 import java.util.stream.Stream;
@@ -31,15 +25,16 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The shards of the cluster as this node reaches them: those whose replicas are {@linkplain LocalShards here}, and the
- * others. Answers other nodes about the former.
+ * others.
  */
-public final class Shards implements RpcProcessor<BytesValue>, AutoCloseable {
+public final class Shards implements ShardSource, AutoCloseable {
 
     private final Endpoint self;
     private final Network network;
     private final Runnable check;
     private final LocalShards here;
     private final LocalShard home;
+    private final Messenger messenger;
     private final ConcurrentMap<Integer, RemoteShard> elsewhere = new ConcurrentHashMap<>();
 
     /** Who leads the others, as their nodes have said. */
@@ -52,6 +47,11 @@ public final class Shards implements RpcProcessor<BytesValue>, AutoCloseable {
 
     /** What each node that answers has said last of its replicas. */
     private volatile Map<Endpoint, List<ShardState>> replicas = Map.of();
+
+    /** The other nodes that answer. */
+    private volatile List<Endpoint> others = List.of();
+
+    private final KnownLogs logs = new KnownLogs();
 
     /**
      * Starts the group of all nodes, and in the background the others.
@@ -73,32 +73,32 @@ public final class Shards implements RpcProcessor<BytesValue>, AutoCloseable {
                 disconnect,
                 number -> leadership(number).leader() != null);
         this.home = here.home();
+        this.messenger = new Messenger(new ShardClient(network::call, GroupContext.HOME), () -> others);
         refresh();
         here.startAll();
     }
 
+    @Override
     public LocalShard home() {
         return home;
     }
 
+    @Override
     public ShardMap map() {
         return map;
     }
 
-    /** Looks whether there is a newer map. */
+    @Override
     public ShardMap refresh() {
         try {
-            Value record = home.member().replica().get(ShardMap.KEY);
-            if (record != null && record.version() != map.version()) {
-                map = ShardMap.decode(record.bytes(), record.version());
-            }
+            map = map.newest(home.member().replica());
         } catch (ServiceException e) {
             // The store is being opened again.
         }
         return map;
     }
 
-    /** The group of a number, wherever its replicas are. */
+    @Override
     public Shard shard(int number) {
         LocalShard local = local(number);
         if (local != null && local.isMember()) {
@@ -108,7 +108,7 @@ public final class Shards implements RpcProcessor<BytesValue>, AutoCloseable {
         return remote(number);
     }
 
-    /** The replica of a group that is here; null if there is none, or its data is not to be trusted. */
+    @Override
     public @Nullable LocalShard local(int number) {
         LocalShard local = number == GroupContext.HOME ? home : here.get(number);
         return local == null || local.supervisor().isStopped() && number != GroupContext.HOME ? null : local;
@@ -118,8 +118,7 @@ public final class Shards implements RpcProcessor<BytesValue>, AutoCloseable {
         return elsewhere.computeIfAbsent(
                 number,
                 unused -> new RemoteShard(
-                        network,
-                        number,
+                        new ShardClient(network::call, number),
                         home.context().node(),
                         () -> leader(number),
                         () -> nodes(number),
@@ -146,6 +145,11 @@ public final class Shards implements RpcProcessor<BytesValue>, AutoCloseable {
                         .toList();
     }
 
+    /** {@return the way to those who listen on other nodes} */
+    public Messenger messenger() {
+        return messenger;
+    }
+
     /** Says which other nodes are in the region of this one, to be asked first for what may be old. */
     public void near(Set<Endpoint> nodes) {
         near = nodes;
@@ -154,11 +158,36 @@ public final class Shards implements RpcProcessor<BytesValue>, AutoCloseable {
     /** Takes note of what the nodes that answer have said of their replicas. */
     public void replicas(Map<Endpoint, List<ShardState>> said) {
         replicas = said;
+        others = said.keySet().stream().filter(node -> !node.equals(self)).toList();
+        NodeContext node = home.context().node();
+        said.values().stream()
+                .flatMap(List::stream)
+                .filter(replica -> replica.leads() && replica.logTime() != 0) // 0 if its release does not say it
+                .forEach(leader -> logs.heard(
+                        leader.number(),
+                        leader.logTime(),
+                        node.epoch().get(),
+                        leader.applied(),
+                        node.handOffs().contact(leader.number()).isInDoubt()));
+    }
+
+    @Override
+    public long logTime(int number) {
+        LocalShard local = local(number);
+        if (local != null && local.isMember()) {
+            return local.context().clock().ofEntry();
+        }
+        return logs.time(number);
+    }
+
+    @Override
+    public long version(int number) {
+        return logs.version(number);
     }
 
     /** Which shards there are, and where. */
     public List<ShardInfo> list() {
-        ShardView view = new ShardView(home.member(), replicas);
+        ShardView view = ShardView.of(home.member(), replicas);
         return map.shards().stream().map(part -> describe(part, view)).toList();
     }
 
@@ -182,6 +211,16 @@ public final class Shards implements RpcProcessor<BytesValue>, AutoCloseable {
         return here.all();
     }
 
+    /** For how many milliseconds the replicas that are here may have missed writes. */
+    public long lag() {
+        return map.shards().stream()
+                .map(part -> local(part.number())) // Others answer for those whose data is not to be trusted.
+                .filter(shard -> shard != null && shard.isMember())
+                .mapToLong(shard -> shard.freshness().lag())
+                .max()
+                .orElse(0);
+    }
+
     /** Takes note of who leads a shard. */
     public void leads(int number, PeerId leader, long term) {
         LocalShard local = here.get(number);
@@ -193,7 +232,7 @@ public final class Shards implements RpcProcessor<BytesValue>, AutoCloseable {
      * null if it can be.
      */
     public @Nullable String missing() {
-        if (!home.leader().hasBeenCurrent(home.member())) {
+        if (!home.freshness().hasBeenCurrent(home.member())) {
             return "this node does not know yet what has happened lately";
         }
         ShardMap now = refresh();
@@ -204,7 +243,7 @@ public final class Shards implements RpcProcessor<BytesValue>, AutoCloseable {
         if (problem != null) {
             return problem;
         }
-        ShardView view = new ShardView(home.member(), replicas);
+        ShardView view = ShardView.of(home.member(), replicas);
         int wanted = Math.min(ShardMap.REPLICAS, possibleVoters(view));
         long incomplete = now.shards().stream()
                 .filter(part -> view.answeringVoters(part.number()) < wanted
@@ -221,8 +260,7 @@ public final class Shards implements RpcProcessor<BytesValue>, AutoCloseable {
      * How many nodes there are now that may vote in a shard, this one included if it is to: a lost one may be replaced.
      */
     private int possibleVoters(ShardView view) {
-        Value record = home.member().replica().get(Regions.KEY);
-        Regions regions = record == null ? Regions.NONE : Regions.decode(record);
+        Regions regions = Regions.read(home.member().replica());
         return (int) home.member().members().stream()
                 .filter(member -> regions.votes(member) && view.answers(member.getEndpoint()))
                 .count();
@@ -266,35 +304,6 @@ public final class Shards implements RpcProcessor<BytesValue>, AutoCloseable {
     /** Has other nodes answered that ask for changes. */
     public void serve(Control control) {
         here.serve(control);
-    }
-
-    /** Answers other nodes that ask for data. */
-    @Override
-    public void handleRequest(RpcContext context, BytesValue request) {
-        CompletableFuture<ByteString> reply;
-        try {
-            reply = reply(request.getValue());
-        } catch (RuntimeException e) {
-            reply = CompletableFuture.failedFuture(e);
-        }
-        var unused = reply.exceptionally(failure -> ByteString.EMPTY)
-                .thenAccept(bytes -> context.sendResponse(BytesValue.of(bytes)));
-    }
-
-    private CompletableFuture<ByteString> reply(ByteString request) {
-        if (request.size() < ShardClient.HEADER_BYTES || request.byteAt(0) != ShardClient.FORM) {
-            return home.leader().reply(request);
-        }
-        ByteBuffer header = request.asReadOnlyByteBuffer();
-        LocalShard shard = local(header.getInt(1));
-        return shard == null || !shard.isMember()
-                ? CompletableFuture.completedFuture(ByteString.EMPTY)
-                : shard.reply(header.get(1 + Integer.BYTES), request.substring(ShardClient.HEADER_BYTES));
-    }
-
-    @Override
-    public String interest() {
-        return BytesValue.class.getName();
     }
 
     @Override

@@ -8,7 +8,6 @@ import io.stave.cluster.group.GroupContext;
 import io.stave.cluster.group.Member;
 import io.stave.cluster.machine.Directories;
 import io.stave.cluster.node.NodeDirectory;
-import io.stave.cluster.wire.Network;
 import io.stave.replica.Log;
 import io.stave.service.ServiceException;
 import io.stave.service.ServiceException.Reason;
@@ -40,7 +39,7 @@ public final class Supervisor implements AutoCloseable {
             + "directory, and let it join again";
 
     private final GroupContext context;
-    private final Network network;
+    private final Member.Starter starter;
     private final Log log;
     private final Runnable disconnect;
     private final StoreListener stores = new StoreListener() {
@@ -68,20 +67,22 @@ public final class Supervisor implements AutoCloseable {
     private boolean closed;
     private boolean stopped;
     private long failed;
-    private long started = System.nanoTime();
+    private long started;
     private long pause = SHORTEST_PAUSE_MILLIS;
 
     /**
      * Starts the node's part.
      *
+     * @param starter starts its engine, now and after a failure
      * @param log carries out what long values need, through the log
      * @param disconnect ends the connections from other nodes, which have to begin again when this node does
      */
-    Supervisor(GroupContext context, Network network, Log log, Runnable disconnect) {
+    Supervisor(GroupContext context, Member.Starter starter, Log log, Runnable disconnect) {
         this.context = context;
-        this.network = network;
+        this.starter = starter;
         this.log = log;
         this.disconnect = disconnect;
+        this.started = nanos();
         this.verdict = read(context.root().resolve(VERDICT));
         this.stopped = !verdict.isEmpty();
         try {
@@ -119,8 +120,12 @@ public final class Supervisor implements AutoCloseable {
         }
     }
 
+    private long nanos() {
+        return context.node().machine().nanos();
+    }
+
     private Member start() {
-        return Member.start(context, network, log, stores, verdict.isEmpty());
+        return starter.start(context, log, stores, verdict.isEmpty());
     }
 
     /** This node's part, whatever state it is in. */
@@ -197,7 +202,7 @@ public final class Supervisor implements AutoCloseable {
             distrust(member.problem());
             return;
         }
-        long now = System.nanoTime();
+        long now = nanos();
         if (trouble.isEmpty()) {
             String problem = member.problem();
             trouble = problem.isEmpty() ? "its engine has stopped" : problem;
@@ -229,10 +234,10 @@ public final class Supervisor implements AutoCloseable {
             member = start();
             closed = false;
             trouble = "";
-            started = System.nanoTime();
+            started = nanos();
             LOG.log(Level.INFO, "this node takes part in the cluster again");
         } catch (RuntimeException e) {
-            failed = System.nanoTime();
+            failed = nanos();
             pause = Math.min(2 * pause, LONGEST_PAUSE_MILLIS);
             String why = String.valueOf(e.getMessage());
             if (!why.equals(trouble)) {

@@ -10,7 +10,6 @@ import io.stave.service.ServiceException.Reason;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CompletionException;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
@@ -110,7 +109,7 @@ public final class Control implements RpcProcessor<Struct> {
             answer = CompletableFuture.failedFuture(e);
         }
         var unused = answer.exceptionally(e -> {
-                    Throwable cause = e instanceof CompletionException && e.getCause() != null ? e.getCause() : e;
+                    Throwable cause = ServiceException.cause(e);
                     return error(cause instanceof ServiceException ? String.valueOf(cause.getMessage()) : "" + cause);
                 })
                 .thenAccept(context::sendResponse);

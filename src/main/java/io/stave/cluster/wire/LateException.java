@@ -18,6 +18,11 @@ public final class LateException extends IOException {
         this.answer = answer;
     }
 
+    /** {@return the answer} */
+    public Message answer() {
+        return answer;
+    }
+
     /** Has a callback be given the answer itself, which is as good for most. */
     public static Link.Callback allowed(Link.Callback callback) {
         return (answer, failure) -> {

@@ -35,8 +35,8 @@ public final class Link extends SimpleChannelInboundHandler<ByteBuf> {
 
     private static final Logger LOG = System.getLogger("io.stave");
 
-    /** Pauses of the garbage collector are shorter. */
-    private static final long LATE_NANOS = TimeUnit.MILLISECONDS.toNanos(300);
+    /** By so much longer than asked for a key lives, counted from when its write was sent to the leader. */
+    public static final long LEEWAY_MILLIS = 180;
 
     /** Is given an answer, or why there is none; on an event loop, which it must not hold up. */
     public interface Callback {
@@ -46,13 +46,17 @@ public final class Link extends SimpleChannelInboundHandler<ByteBuf> {
     private static final class Call {
         private final Callback callback;
 
-        /** Until when the other node may begin with it, by {@link System#nanoTime}. */
+        /** When it was sent, by {@link System#nanoTime}. */
+        private final long sent;
+
+        /** Until when the other node may begin with it, likewise. */
         private final long until;
 
         private volatile @Nullable Timeout timeout;
 
-        Call(Callback callback, long until) {
+        Call(Callback callback, long sent, long until) {
             this.callback = callback;
+            this.sent = sent;
             this.until = until;
         }
 
@@ -170,7 +174,7 @@ public final class Link extends SimpleChannelInboundHandler<ByteBuf> {
         RemoteClock known = clock;
         long time = known == null || nanos == 0 ? 0 : known.at(now + nanos);
         ByteBuf frame = new Frame(false, number, time, address, request).encode(channel.alloc(), known != null);
-        Call call = new Call(callback, now + nanos);
+        Call call = new Call(callback, now, now + nanos);
         calls.put(number, call);
         call.timeout = timer.newTimeout(
                 timeout -> end(number, null, new InvokeTimeoutException(to + " has not answered in " + millis + " ms")),
@@ -205,7 +209,8 @@ public final class Link extends SimpleChannelInboundHandler<ByteBuf> {
         boolean isLate = false;
         if (known != null) {
             long now = System.nanoTime();
-            isLate = known.at(now) - frame.time() > LATE_NANOS;
+            Call call = calls.get(frame.number());
+            isLate = call != null && known.isLate(frame.time(), call.sent, now);
             known.heard(frame.time(), now);
         }
         if (frame.message() instanceof ErrorResponse error && error.getErrorCode() == Frame.UNDONE) {

@@ -14,6 +14,11 @@ final class RemoteClock {
      */
     private static final long WINDOW_NANOS = TimeUnit.SECONDS.toNanos(10);
 
+    private static final long LEEWAY_NANOS = TimeUnit.MILLISECONDS.toNanos(Link.LEEWAY_MILLIS);
+
+    /** However long a leader has waited for a majority, it leaves a little more than this for the way to this node. */
+    private static final long LATE_NANOS = TimeUnit.MILLISECONDS.toNanos(70);
+
     // For the event loop: by how much that clock is ahead of this one, at least, as was heard in this window and
     // before.
     private long lately;
@@ -44,6 +49,16 @@ final class RemoteClock {
             lately = Math.max(lately, time - now);
         }
         ahead = Math.max(before, lately);
+    }
+
+    /**
+     * Whether an answer was so long on its way that a lifetime may be over which began when it was given.
+     *
+     * @param time of the other end when it has sent the answer
+     * @param asked when this end has sent the request
+     */
+    boolean isLate(long time, long asked, long now) {
+        return now - asked > LEEWAY_NANOS && at(now) - time > LATE_NANOS;
     }
 
     /** The time there, at least. */

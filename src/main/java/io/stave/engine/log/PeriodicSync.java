@@ -2,6 +2,7 @@ package io.stave.engine.log;
 
 import io.stave.StaveException;
 import io.stave.engine.common.BackgroundErrorHandler;
+import io.stave.engine.common.ChangeSignal;
 import io.stave.engine.common.Worker;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -38,6 +39,7 @@ public final class PeriodicSync {
     private final ActiveLog log;
     private final Runnable appendSyncMarker;
     private final BackgroundErrorHandler health;
+    private final ChangeSignal news;
 
     /** Whether to check for idle writers at all. */
     private volatile boolean checksIdle;
@@ -55,10 +57,13 @@ public final class PeriodicSync {
     int checks;
 
     /** {@code appendSyncMarker} has the leader append one. */
-    public PeriodicSync(ActiveLog log, Runnable appendSyncMarker, BackgroundErrorHandler health, boolean inline) {
+    public PeriodicSync(ActiveLog log, Runnable appendSyncMarker, WriteContext store) {
+        BackgroundErrorHandler health = store.health();
+        boolean inline = store.inline();
         this.log = log;
         this.appendSyncMarker = appendSyncMarker;
         this.health = health;
+        this.news = store.news();
         this.checksIdle = !inline;
         this.worker = new Worker("stave-force", health, inline, this::workWhenDue);
     }
@@ -97,7 +102,13 @@ public final class PeriodicSync {
 
     private long workWhenDue() {
         long wait = forceWhenDue();
-        return wait == 0 || !checksIdle ? wait : Math.min(wait, markWhenIdle());
+        if (wait > 0 && checksIdle) {
+            wait = Math.min(wait, markWhenIdle());
+        }
+        if (wait == 0) {
+            news.changed(); // what was forced counts from now on for those who follow the store
+        }
+        return wait;
     }
 
     private long forceWhenDue() {

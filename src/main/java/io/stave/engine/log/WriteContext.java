@@ -1,6 +1,7 @@
 package io.stave.engine.log;
 
 import io.stave.engine.common.BackgroundErrorHandler;
+import io.stave.engine.common.ChangeSignal;
 import io.stave.engine.common.Counters;
 import io.stave.engine.common.EventDispatcher;
 import io.stave.engine.common.ExpiryClock;
@@ -23,6 +24,7 @@ import java.util.function.LongSupplier;
  *
  * @param health stops the store when a failure makes writing unsafe (I8)
  * @param retire takes a mapping that was replaced, and releases it when its readers have left
+ * @param news wakes those who follow the changes of the store
  * @param inline whether background work runs on the threads of the callers, which makes a simulation deterministic
  */
 public record WriteContext(
@@ -40,6 +42,7 @@ public record WriteContext(
         Counters counters,
         EventDispatcher events,
         Consumer<Mapping> retire,
+        ChangeSignal news,
         boolean inline) {
 
     /** Creates a background thread, which starts with its first task; {@code duty} as for every {@link Worker}. */

@@ -30,13 +30,21 @@ public final class ManualMergePicker {
      *
      * @param tombstonesJudged whether a merge has kept its tombstones, and no older segment was merged since
      * @param tombstonesDue whether its tombstones were never judged, or enough was reclaimed since to judge them again
+     * @param tombstonesKept whether its tombstones are kept for those who follow the store
      * @param refused why the background leaves it out for a while, or null
      */
     record Candidate(
             SegmentStats stats,
             boolean tombstonesJudged,
             boolean tombstonesDue,
+            boolean tombstonesKept,
             @Nullable String refused) {
+
+        /** Without anybody who follows the store. */
+        Candidate(SegmentStats stats, boolean tombstonesJudged, boolean tombstonesDue, @Nullable String refused) {
+            this(stats, tombstonesJudged, tombstonesDue, false, refused);
+        }
+
         long dead() {
             return stats.deadBytes();
         }
@@ -89,6 +97,9 @@ public final class ManualMergePicker {
     }
 
     private static long droppableTombstones(Candidate candidate, List<Candidate> segments, Set<Long> inputs) {
+        if (candidate.tombstonesKept) {
+            return 0;
+        }
         SegmentStats stats = candidate.stats;
         boolean changes = !candidate.tombstonesJudged;
         for (Candidate other : segments) {

@@ -7,6 +7,7 @@ import io.stave.engine.disk.DiskPressure;
 import io.stave.engine.disk.DiskSpace;
 import io.stave.engine.disk.MergeSpace;
 import io.stave.engine.disk.SegmentSizing;
+import io.stave.engine.segments.ChangeRetention;
 import io.stave.engine.segments.LiveSegments;
 import io.stave.engine.segments.Reclaimer;
 import io.stave.segment.Segment;
@@ -30,12 +31,19 @@ public final class MergeInputs {
     private final SegmentSizing sizing;
     private final DiskSpace space;
     private final Reclaimer reclaimer;
+    private final ChangeRetention retention;
 
-    public MergeInputs(LiveSegments segments, SegmentSizing sizing, DiskSpace space, Reclaimer reclaimer) {
+    public MergeInputs(
+            LiveSegments segments,
+            SegmentSizing sizing,
+            DiskSpace space,
+            Reclaimer reclaimer,
+            ChangeRetention retention) {
         this.segments = segments;
         this.sizing = sizing;
         this.space = space;
         this.reclaimer = reclaimer;
+        this.retention = retention;
     }
 
     /** Plans a merge of these segments, or of all. */
@@ -65,12 +73,38 @@ public final class MergeInputs {
     }
 
     private List<ManualMergePicker.Candidate> candidates(LongFunction<@Nullable String> refused) {
+        long keepBehind = keepBehind();
         List<ManualMergePicker.Candidate> candidates = new ArrayList<>();
         for (Segment segment : segments.list()) {
+            // A few of them may be older. They go when the newest record of the segment is old enough too.
+            boolean kept = segment.maxSequence() > keepBehind;
             candidates.add(new ManualMergePicker.Candidate(
-                    segment.stats(), segment.tombstonesJudged(), segment.tombstonesDue(), refused.apply(segment.id())));
+                    segment.stats(),
+                    segment.tombstonesJudged(),
+                    segment.tombstonesDue() && !kept,
+                    kept,
+                    refused.apply(segment.id())));
         }
         return candidates;
+    }
+
+    /**
+     * Returns the sequence behind which deletes are kept now for those who follow the store. While the disk is nearly
+     * full, none are.
+     */
+    long keepBehind() {
+        long newest =
+                segments.list().stream().mapToLong(Segment::maxSequence).max().orElse(0);
+        long behind = retention.keepBehind(newest);
+        return behind < newest && diskIsShort() ? Long.MAX_VALUE : behind;
+    }
+
+    private boolean diskIsShort() {
+        try {
+            return pressure() != DiskPressure.NONE;
+        } catch (IOException e) {
+            return false; // nobody knows, and whoever needs the space finds out
+        }
     }
 
     /** Returns the inputs of a plan that are still there and sealed, the oldest first, in a new list. */

@@ -111,6 +111,11 @@ final class MergeJob {
         return sum(worker -> worker.tombstonesDropped);
     }
 
+    /** The largest sequence of a delete or an expired value that nothing stands for any more; 0 if there is none. */
+    long newestDropped() {
+        return workers.stream().mapToLong(worker -> worker.newestDropped).max().orElse(0);
+    }
+
     private long sum(ToLongFunction<MergeWorker> figure) {
         return workers.stream().mapToLong(figure).sum();
     }

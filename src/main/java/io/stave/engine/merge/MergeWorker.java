@@ -67,6 +67,9 @@ final class MergeWorker {
     long tombstonesKept;
     long tombstonesDropped;
 
+    /** The largest sequence of a record that may have hidden older ones and was dropped. */
+    long newestDropped;
+
     /**
      * Creates a worker for {@code inputs}, which begins a new output after {@code outputLength} bytes.
      *
@@ -240,7 +243,11 @@ final class MergeWorker {
             // round starts over.
             return true;
         }
-        return tombstones.mustKeep(record.sequence());
+        if (record.sequence() > context.keepBehind() || tombstones.mustKeep(record.sequence())) {
+            return true;
+        }
+        newestDropped = Math.max(newestDropped, record.sequence());
+        return false;
     }
 
     /** Remembers a failure of the output, which is no fault of the input. */

@@ -290,10 +290,10 @@ public final class Merger {
         }
     }
 
-    private MergeJob newRound(List<Segment> inputs, LongConsumer moved, int threads) {
-        MergeContext context =
-                new MergeContext(store, keydirUpdater, clock.forDropping(), () -> closed, moved, storeLog);
-        return new MergeJob(context, inputs, segments.list(), sizing.now(), threads);
+    private MergeJob newRound(List<Segment> sound, LongConsumer moved, int threads) {
+        MergeContext context = new MergeContext(
+                store, keydirUpdater, clock.forDropping(), inputs.keepBehind(), () -> closed, moved, storeLog);
+        return new MergeJob(context, sound, segments.list(), sizing.now(), threads);
     }
 
     private void leaveOut(UnmergeableSegmentException refused, List<Segment> sound, MergeCounters merged) {
@@ -333,6 +333,7 @@ public final class Merger {
         directory.forceNames();
         // Waits until the files of the last round's inputs are deleted, unless a reader takes long.
         reclaimer.await();
+        manifestEditor.retention().dropping(round.newestDropped()); // this MANIFEST says so
         manifestEditor.merged(inputs.stream().map(Segment::id).toList(), round.outputs(), log.forcedLengths());
     }
 

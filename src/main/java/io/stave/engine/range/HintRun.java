@@ -12,6 +12,9 @@ final class HintRun extends KeyRun {
     private final SegmentKeys owner;
     private final SortedHint.Walk walk;
 
+    /** Holds the key; null if it is long, and the walk may have to read it again. */
+    private byte @Nullable [] held;
+
     HintRun(SegmentKeys owner, Segment segment, SortedHint.Walk walk) {
         this.owner = owner;
         this.segment = segment.handle();
@@ -36,11 +39,21 @@ final class HintRun extends KeyRun {
         }
     }
 
+    @Override
+    byte[] bytes() throws SegmentReplacedException {
+        byte[] known = held;
+        try {
+            return known == null ? walk.bytes() : known;
+        } catch (BadHintException e) {
+            throw owner.hintFailed(e);
+        }
+    }
+
     private boolean show(@Nullable HintCursor entry) {
         if (entry == null) {
             return false;
         }
-        bytes = entry.buffer().array();
+        held = walk.holdsBlock() ? entry.buffer().array() : null;
         keyAt = entry.keyPosition();
         keyLength = entry.keyLength();
         offset = entry.offset();

@@ -9,10 +9,9 @@ import java.util.Arrays;
  */
 abstract class KeyRun {
 
-    /** Holds the key, from {@link #keyAt} on. */
-    byte[] bytes = {};
-
+    /** Where in {@link #bytes} the key begins. */
     int keyAt;
+
     int keyLength;
 
     /** The place of the record: handle of the segment, offset there, and length. */
@@ -33,12 +32,15 @@ abstract class KeyRun {
     /** Goes to the next key in that direction; false at the end. */
     abstract boolean next() throws IOException;
 
-    final int compareKey(KeyRun other) {
+    /** Holds the key. */
+    abstract byte[] bytes() throws IOException;
+
+    final int compareKey(KeyRun other) throws IOException {
         return Arrays.compareUnsigned(
-                bytes, keyAt, keyAt + keyLength, other.bytes, other.keyAt, other.keyAt + other.keyLength);
+                bytes(), keyAt, keyAt + keyLength, other.bytes(), other.keyAt, other.keyAt + other.keyLength);
     }
 
-    final int compareKey(byte[] key) {
-        return Arrays.compareUnsigned(bytes, keyAt, keyAt + keyLength, key, 0, key.length);
+    final int compareKey(byte[] key) throws IOException {
+        return Arrays.compareUnsigned(bytes(), keyAt, keyAt + keyLength, key, 0, key.length);
     }
 }

@@ -43,7 +43,7 @@ public final class MergedKeys {
             return false;
         }
         KeyRun top = heap[0];
-        key = Arrays.copyOfRange(top.bytes, top.keyAt, top.keyAt + top.keyLength);
+        key = Arrays.copyOfRange(top.bytes(), top.keyAt, top.keyAt + top.keyLength);
         if (bounds.isBehind(key)) {
             size = 0;
             return false;
@@ -71,7 +71,7 @@ public final class MergedKeys {
         expiry = newer.expiry;
     }
 
-    private void sink(int from) {
+    private void sink(int from) throws IOException {
         KeyRun run = heap[from];
         int at = from;
         for (int child = 2 * at + 1; child < size; child = 2 * at + 1) {
@@ -87,7 +87,7 @@ public final class MergedKeys {
         heap[at] = run;
     }
 
-    private boolean isBefore(KeyRun one, KeyRun other) {
+    private boolean isBefore(KeyRun one, KeyRun other) throws IOException {
         int order = one.compareKey(other);
         return bounds.descending() ? order > 0 : order < 0;
     }

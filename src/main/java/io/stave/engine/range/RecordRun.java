@@ -64,6 +64,11 @@ final class RecordRun extends KeyRun {
         return load();
     }
 
+    @Override
+    byte[] bytes() {
+        return record.array();
+    }
+
     private boolean load() throws IOException {
         if (at < 0 || at >= offsets.length) {
             return false;
@@ -80,7 +85,6 @@ final class RecordRun extends KeyRun {
             record = allocate(2 * end);
             int unused = fill(from, end);
         }
-        bytes = record.array();
         keyAt = end - keyLength;
         offset = from;
         boolean expires = (flags & RecordFormat.EXPIRY) != 0;

@@ -23,6 +23,7 @@ import io.stave.keydir.Key;
 import io.stave.keydir.KeyHash;
 import io.stave.keydir.Keydir;
 import io.stave.keydir.Location;
+import io.stave.segment.RecordCursor;
 import io.stave.segment.RecordFormat;
 import io.stave.segment.RecordReader;
 import io.stave.segment.Segment;
@@ -378,6 +379,37 @@ public final class ReadPath {
         int slot = epoch.enter();
         try {
             return view.keydir.find(high, low, key, into);
+        } finally {
+            epoch.exit(slot);
+        }
+    }
+
+    /** The same for a reader that the store does not wait for when it is closed; throws if it is. */
+    public boolean findWhileOpen(long high, int low, Key key, Location into) {
+        int slot = epoch.enter();
+        try {
+            ensureOpen();
+            return view.keydir.find(high, low, key, into);
+        } finally {
+            epoch.exit(slot);
+        }
+    }
+
+    /**
+     * Returns a copy of the record at a place, whether it is the newest of its key or not; null if a merge has replaced
+     * the segment.
+     */
+    public @Nullable RecordCursor record(Segment segment, int offset, int length) {
+        Scratch scratch = SCRATCH.get();
+        int slot = epoch.enter();
+        try {
+            ensureOpen();
+            Segment found = view.segments.unreplaced(segment.handle());
+            if (found == null) {
+                return null;
+            }
+            scratch.cold.before(directory, found, offset, length);
+            return scratch.reader.copy(found, offset, length);
         } finally {
             epoch.exit(slot);
         }

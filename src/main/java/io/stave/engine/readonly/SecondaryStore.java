@@ -9,6 +9,7 @@ import io.stave.SegmentStats;
 import io.stave.Stats;
 import io.stave.StoreClosedException;
 import io.stave.StoredRecord;
+import io.stave.engine.changes.StoreChanges;
 import io.stave.engine.common.BackgroundErrorHandler;
 import io.stave.engine.common.Counters;
 import io.stave.engine.common.EventDispatcher;
@@ -31,6 +32,7 @@ import io.stave.engine.stats.StatsReport;
 import io.stave.io.Mapping;
 import io.stave.io.StoreDirectory;
 import io.stave.keydir.KeyHash;
+import io.stave.manifest.KeptChanges;
 import io.stave.manifest.Manifest;
 import io.stave.manifest.ManifestFile;
 import io.stave.segment.Segment;
@@ -68,6 +70,7 @@ public final class SecondaryStore {
     public final RecoveryReport report;
     public final ReadPath reads;
     public final EventDispatcher events;
+    public final StoreChanges.Store changes;
 
     private final StoreDirectory directory;
     private final KeyHash hash;
@@ -80,6 +83,9 @@ public final class SecondaryStore {
 
     private final ReentrantLock refreshing = new ReentrantLock();
     private volatile ReadView view;
+
+    /** Behind this version no change is missing in the view. Raised before the view is shown. */
+    private volatile long completeFrom;
 
     /** Copies the keydir of the present view into memory. Guarded by the lock. */
     private KeydirWarmup warmup;
@@ -122,6 +128,9 @@ public final class SecondaryStore {
         ReadContext reading =
                 new ReadContext(directory, hash, view.keydir(), view.segments(), epoch, clock, events, blobFiles);
         this.reads = new ReadPath(reading, counters, new ReadLatency());
+        this.completeFrom = completeFrom(view);
+        this.changes = new StoreChanges.Store(
+                view.manifest().storeId(), new ReadViewChanges(this), reads, hash, blobFiles, events);
     }
 
     /** Work that succeeds if all files exist that a MANIFEST lists. */
@@ -176,7 +185,7 @@ public final class SecondaryStore {
                     return pinned;
                 });
                 progress.end();
-                ReadView view = load.load(progress);
+                ReadView view = withDeletes(load.load(progress));
                 mappedSegments.keepMapped(view.mappings());
                 RecoveryReport report = load.report(view, Duration.ofNanos(System.nanoTime() - started));
                 return new SecondaryStore(
@@ -330,7 +339,8 @@ public final class SecondaryStore {
     }
 
     private boolean replace(ReadView shown, ReadView loaded) {
-        ReadView next = loaded.notBefore(shown.version());
+        ReadView next = withDeletes(loaded).notBefore(shown.version());
+        completeFrom = completeFrom(next);
         reads.show(new ReadPath.View(null, next.keydir(), next.segments()));
         view = next;
         warmup.end();
@@ -342,6 +352,32 @@ public final class SecondaryStore {
             shown.memory().close();
         });
         return true;
+    }
+
+    /**
+     * Returns the view with the version of the latest delete that a merge has dropped, if that is known and later than
+     * all records. Otherwise whoever has read all could not go on behind the version.
+     */
+    private static ReadView withDeletes(ReadView loaded) {
+        KeptChanges kept = loaded.manifest().kept();
+        return kept == null ? loaded : loaded.notBefore(kept.from());
+    }
+
+    /** A writer who keeps nothing for others does not say what it has dropped, which may be anything until now. */
+    private static long completeFrom(ReadView loaded) {
+        KeptChanges kept = loaded.manifest().kept();
+        return kept == null ? loaded.version() : kept.from();
+    }
+
+    /** Behind this version no change is missing in the views that were shown before this call. */
+    long completeFrom() {
+        return completeFrom;
+    }
+
+    /** What is shown now. */
+    ReadView view() {
+        ensureOpen();
+        return view;
     }
 
     /** See {@link io.stave.ReadOnlyStave#walk}. */

@@ -131,12 +131,13 @@ public final class Repair {
 
     /**
      * Reserves ids before they are used. Otherwise a crash would leave a segment above the ceiling, which recovery
-     * refuses.
+     * refuses. Changes may be lost with what is damaged, so nothing is kept any more for those who follow the store.
      */
     private Manifest reserve() throws IOException {
         Manifest reserved = plan.manifest()
                 .withSegmentIdCeiling(
-                        plan.manifest().segmentIdCeiling() + plan.damages().size());
+                        plan.manifest().segmentIdCeiling() + plan.damages().size())
+                .withKept(null);
         ManifestFile.install(directory, reserved);
         return reserved;
     }

@@ -40,10 +40,12 @@ public final class ManifestEditor {
     private final BackgroundErrorHandler health;
     private final StoreId storeId;
     private final BooleanSupplier makeRoom;
+    private final ChangeRetention retention;
 
     // Guarded by this.
     private Manifest manifest;
     private long nextSegmentId;
+    private boolean closing;
 
     private volatile long sequenceCeiling;
 
@@ -51,18 +53,21 @@ public final class ManifestEditor {
      * Takes over an installed MANIFEST; new ids begin at {@code nextSegmentId}.
      *
      * @param makeRoom called when the disk has no space for a MANIFEST; returns whether to try again
+     * @param retention says what each MANIFEST is to note for those who follow the store
      */
     public ManifestEditor(
             StoreDirectory directory,
             BackgroundErrorHandler health,
             Manifest manifest,
             long nextSegmentId,
-            BooleanSupplier makeRoom) {
+            BooleanSupplier makeRoom,
+            ChangeRetention retention) {
         this.directory = directory;
         this.health = health;
         this.manifest = manifest;
         this.storeId = manifest.storeId();
         this.makeRoom = makeRoom;
+        this.retention = retention;
         this.nextSegmentId = nextSegmentId;
         this.sequenceCeiling = manifest.sequenceCeiling();
     }
@@ -70,6 +75,25 @@ public final class ManifestEditor {
     /** The store's identity, which never changes. */
     public StoreId storeId() {
         return storeId;
+    }
+
+    /** How long merges keep deletes for those who follow the store. */
+    public ChangeRetention retention() {
+        return retention;
+    }
+
+    /** Has the MANIFEST say that somebody follows the store, unless that is being closed. */
+    public synchronized void noteFollowed() {
+        if (!closing) {
+            edit(Manifest::next);
+        }
+    }
+
+    /**
+     * Those who follow the store may not know yet that it is being closed. What they want noted is ignored from now on.
+     */
+    public synchronized void ignoreFollowers() {
+        closing = true;
     }
 
     /** What the MANIFEST says. */
@@ -164,7 +188,7 @@ public final class ManifestEditor {
 
     private synchronized void edit(UnaryOperator<Manifest> change) {
         health.check();
-        Manifest next = change.apply(manifest);
+        Manifest next = change.apply(manifest).withKept(retention.kept());
         try {
             install(next);
         } catch (IOException e) {

@@ -52,14 +52,20 @@ abstract class SegmentIterator {
     }
 
     /**
-     * Iterates over the newest record of each key in the segment, from {@code from} on, as its hint lists them.
+     * Iterates over the newest record of each key in the segment, from {@code from} on, as its hint lists them; or over
+     * all records, if keys are so long that this reads less.
      *
      * @throws BadHintException if there is no hint, or an older record of a key may be the one that counts
      */
     static SegmentIterator newest(
             OpenSnapshot snapshot, StoreDirectory directory, SnapshotPoint.Extent extent, long from)
-            throws BadHintException {
-        return new Newest(snapshot, hint(directory, extent.segment()), from);
+            throws IOException, BadHintException {
+        HintReader hint = hint(directory, extent.segment());
+        if (hint.walkedBytes() > 2 * extent.length()) {
+            hint.close();
+            return records(snapshot, directory, extent, from);
+        }
+        return new Newest(snapshot, hint, from);
     }
 
     /**

@@ -184,6 +184,11 @@ public final class Snapshots {
 
     // ---- changes
 
+    /** Everything up to this sequence was published. */
+    public long published() {
+        return published;
+    }
+
     /** Everything up to {@code sequence} was published. The leader only. */
     public void published(long sequence) {
         published = sequence;

@@ -5,6 +5,7 @@ import io.stave.StoreFailedException;
 import io.stave.StoreIOException;
 import io.stave.blob.BlobReference;
 import io.stave.engine.common.BackgroundErrorHandler;
+import io.stave.engine.common.ChangeSignal;
 import io.stave.engine.common.Counters;
 import io.stave.engine.common.RecoverableErrors.Work;
 import io.stave.engine.disk.WriteController;
@@ -33,6 +34,7 @@ public final class GroupCommit {
     private final ReadPath reads;
     private final BackgroundErrorHandler health;
     private final Counters counters;
+    private final ChangeSignal news;
     private final PeriodicSync periodicSync;
     private final WriteController controller;
     private final LongConsumer garbage;
@@ -63,6 +65,7 @@ public final class GroupCommit {
         this.reads = store.reads();
         this.health = store.health();
         this.counters = store.counters();
+        this.news = store.news();
         this.periodicSync = periodicSync;
         this.controller = controller;
         this.garbage = garbage;
@@ -130,6 +133,7 @@ public final class GroupCommit {
             publish(records, segment);
             garbage.accept(keydirUpdater.takeGarbage());
             if (force) {
+                news.changed();
                 releaseBlobs();
             } else {
                 group.quick = blobs.isEmpty() && !controller.engaged() && log.fullness() == 0;
@@ -140,6 +144,7 @@ public final class GroupCommit {
         } else if (group.force()) {
             log.force();
             releaseBlobs();
+            news.changed();
         }
     }
 

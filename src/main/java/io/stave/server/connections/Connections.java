@@ -46,6 +46,9 @@ public final class Connections {
     /** So many more clients of Redis are taken at a time, to be told that they are too many. */
     private static final int TOLD = 2;
 
+    /** The limit where nobody has named one. */
+    private static final int USUAL = 10_000;
+
     private static final int PAUSE_MILLIS = 2;
 
     private static final long NEW_NANOS = TimeUnit.SECONDS.toNanos(1);
@@ -102,7 +105,7 @@ public final class Connections {
         }
         if (most < limit) {
             LOG.log(
-                    Level.WARNING,
+                    limit == USUAL ? Level.INFO : Level.WARNING, // which nobody has asked for
                     "each protocol takes " + most + " connections at a time, and not " + limit
                             + " as --max-connections allows: " + why);
             limit = (int) most;

@@ -138,7 +138,8 @@ public final class MemoryGuard implements Runnable {
             int count = closer.getAsInt();
             LOG.log(
                     Level.WARNING,
-                    "the memory was nearly used up, and " + count + " connections were closed; with a larger heap, as "
+                    "the memory was nearly used up, and " + (count == 0 ? "no" : count)
+                            + " connections were closed; with a larger heap, as "
                             + "-Xmx1g, there is space for more");
         } catch (OutOfMemoryError e) {
             isFull = true; // and it is tried again

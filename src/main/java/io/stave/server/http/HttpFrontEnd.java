@@ -20,6 +20,7 @@ import io.stave.server.http.exchange.SlowClients;
 import io.stave.server.http.grpc.GrpcCall;
 import io.stave.server.http.grpc.GrpcFrontEnd;
 import io.stave.server.http.grpc.GrpcStore;
+import io.stave.server.http.routes.ChangeFeed;
 import io.stave.server.http.routes.ManyKeys;
 import io.stave.server.http.routes.Reports;
 import io.stave.server.http.routes.Shape;
@@ -59,6 +60,7 @@ public final class HttpFrontEnd implements Handler<HttpServerRequest> {
     private final ValueReader reader;
     private final ValueWriter writer;
     private final ManyKeys manyKeys;
+    private final ChangeFeed changedKeys;
     private final Reports reports;
     private final GrpcFrontEnd grpc;
     private final SlowClients slowClients;
@@ -68,6 +70,7 @@ public final class HttpFrontEnd implements Handler<HttpServerRequest> {
     private final Requests.Kind delete;
     private final Requests.Kind batch;
     private final Requests.Kind list;
+    private final Requests.Kind changes;
     private final Requests.Kind other;
 
     /** The time as HTTP writes it, renewed each second. */
@@ -87,6 +90,7 @@ public final class HttpFrontEnd implements Handler<HttpServerRequest> {
         this.writer = new ValueWriter(shared, memory);
         this.hotKeys = shared.requests().recent().hotKeys().listener();
         this.manyKeys = new ManyKeys(shared, memory, hotKeys);
+        this.changedKeys = new ChangeFeed(shared, memory);
         this.reports = new Reports(vertx, shared);
         this.grpc =
                 new GrpcFrontEnd(guard, memory, reports, new GrpcStore(shared, guard, hotKeys, memory, reader, writer));
@@ -95,6 +99,7 @@ public final class HttpFrontEnd implements Handler<HttpServerRequest> {
         this.delete = shared.requests().kind("http", "delete");
         this.batch = shared.requests().kind("http", "batch");
         this.list = shared.requests().kind("http", "list");
+        this.changes = shared.requests().kind("http", "changes");
         this.other = shared.requests().kind("http", "other");
         long unused = vertx.setPeriodic(SECOND, timer -> checkClients());
     }
@@ -195,8 +200,15 @@ public final class HttpFrontEnd implements Handler<HttpServerRequest> {
                 case KEYS -> {
                     exchange.countAs(list);
                     if (takes(exchange, "GET", "HEAD")) {
-                        target.allow("prefix", "limit", "cursor", "namespace");
+                        target.allow("prefix", "limit", "cursor", "values", "changes", "namespace");
                         manyKeys.list(exchange, admit(exchange, Right.READ), consistency(exchange));
+                    }
+                }
+                case "/api/v1/changes" -> {
+                    exchange.countAs(changes);
+                    if (takes(exchange, "GET")) {
+                        target.allow("prefix", "after", "wait", "limit", "values", "namespace");
+                        changedKeys.answer(exchange, admit(exchange, Right.READ));
                     }
                 }
                 case "/api/v1/batch" -> {
@@ -275,7 +287,7 @@ public final class HttpFrontEnd implements Handler<HttpServerRequest> {
             }
             case "PUT" -> {
                 exchange.countAs(put);
-                target.allow("key64", "namespace", "ttl");
+                target.allow("key64", "namespace", "ttl", "type");
                 Namespace namespace = admit(exchange, Right.WRITE);
                 writer.put(exchange, namespace, key(target, namespace, path), consistency(exchange));
             }

@@ -20,8 +20,8 @@ import java.util.concurrent.Future;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Puts strings into a server, many at a time, and counts what comes. One batch is under way while the next one gathers,
- * and never two: of a key that comes twice, the later value stays.
+ * Puts strings and hashes into a server, many at a time, and counts what comes. One batch is under way while the next
+ * one gathers, and never two: of a key that comes twice, the later value stays.
  */
 final class BatchSink implements Sink, AutoCloseable {
 
@@ -57,6 +57,8 @@ final class BatchSink implements Sink, AutoCloseable {
     private long deleted;
     private long expired;
     private final Map<String, LeftOut> leftOut = new LinkedHashMap<>();
+    private long libraries;
+    private String library = "";
 
     /** How many operations of each kind a batch has. */
     private record Batch(int puts, int deletes) {}
@@ -82,7 +84,30 @@ final class BatchSink implements Sink, AutoCloseable {
             expired++;
             return;
         }
-        String ttl = expiry == NEVER ? null : ttl(expiry - now);
+        put(database, key, null, expiry == NEVER ? null : ttl(expiry - now), length, value);
+    }
+
+    @Override
+    public void hash(long database, byte[] key, long expiry, HashFields fields) throws IOException {
+        long now = System.currentTimeMillis();
+        String obstacle = fields.obstacle();
+        if (expiry <= now) {
+            expired++;
+        } else if (obstacle != null) {
+            leftOut(obstacle, database, key);
+        } else if (fields.isEmpty()) {
+            expired++; // each by itself
+        } else {
+            byte[] bytes = fields.hash().bytes();
+            String ttl = expiry == NEVER ? null : ttl(expiry - now);
+            put(database, key, "hash", ttl, bytes.length, new ByteArrayInputStream(bytes));
+        }
+    }
+
+    /** Puts a value; a type of null is a string. */
+    private void put(
+            long database, byte[] key, @Nullable String type, @Nullable String ttl, long length, InputStream value)
+            throws IOException {
         if (length <= SHORT) {
             byte[] whole = value.readNBytes((int) length);
             JsonGenerator batch = batch(database);
@@ -91,6 +116,9 @@ final class BatchSink implements Sink, AutoCloseable {
             batch.writeBinaryField("key64", key);
             batch.writeStringField("encoding", "base64");
             batch.writeBinaryField("value", whole);
+            if (type != null) {
+                batch.writeStringField("type", type);
+            }
             if (ttl != null) {
                 batch.writeStringField("ttl", ttl);
             }
@@ -101,7 +129,7 @@ final class BatchSink implements Sink, AutoCloseable {
             finish();
             sent++;
             InputStream body = length <= HELD ? new ByteArrayInputStream(value.readNBytes((int) length)) : value;
-            server.put(database, key, ttl, length, body);
+            server.put(database, key, type, ttl, length, body);
             imported++;
         }
     }
@@ -129,6 +157,16 @@ final class BatchSink implements Sink, AutoCloseable {
                         unused -> new LeftOut(
                                 "'" + Text.safe(new String(key, StandardCharsets.UTF_8)) + "' in database " + database))
                 .count++;
+    }
+
+    @Override
+    public void library(String name) {
+        library = libraries++ == 0 ? Text.safe(name) : library;
+    }
+
+    /** {@return how many libraries of functions there are} */
+    private String countedLibraries() {
+        return Units.count(libraries) + (libraries == 1 ? " library" : " libraries") + " of functions";
     }
 
     /** {@return where to write an operation} */
@@ -203,18 +241,18 @@ final class BatchSink implements Sink, AutoCloseable {
         await();
     }
 
-    /** {@return how many strings came before a failure; a server may have taken a part of what it then refused} */
+    /** {@return how many keys came before a failure; a server may have taken a part of what it then refused} */
     String progress() {
         if (sent == 0) {
             return "nothing was imported";
         }
         return (sent == imported ? "" : imported == 0 ? "up to " : "between " + Units.count(imported) + " and ")
-                + Units.counted(sent, "string") + (sent == 1 ? " was" : " were") + " imported before that";
+                + Units.counted(sent, "key") + (sent == 1 ? " was" : " were") + " imported before that";
     }
 
-    /** {@return whether all keys were brought over, but those that had expired} */
+    /** {@return whether all was brought over, but keys that had expired} */
     boolean isComplete() {
-        return leftOut.isEmpty();
+        return leftOut.isEmpty() && libraries == 0;
     }
 
     /** {@return what was not brought over, a line for each kind} */
@@ -222,14 +260,24 @@ final class BatchSink implements Sink, AutoCloseable {
         List<String> lines = new ArrayList<>();
         leftOut.forEach((kind, keys) ->
                 lines.add("left out " + Units.counted(keys.count, "key") + " " + kind + ", such as " + keys.example));
+        if (libraries > 0) {
+            lines.add("left out " + countedLibraries() + ", such as '" + library + "'");
+        }
         return lines;
     }
 
     /** {@return what was brought over, in one line} */
     String summary() {
         long others = leftOut.values().stream().mapToLong(keys -> keys.count).sum();
-        return "imported " + Units.counted(imported, "string")
-                + (others == 0 ? "" : ", and left out " + Units.counted(others, "key") + " that Stave cannot hold")
+        List<String> missing = new ArrayList<>();
+        if (others > 0) {
+            missing.add(Units.counted(others, "key"));
+        }
+        if (libraries > 0) {
+            missing.add(countedLibraries());
+        }
+        return "imported " + Units.counted(imported, "key")
+                + (isComplete() ? "" : ", and left out " + String.join(" and ", missing) + " that Stave cannot hold")
                 + (expired == 0 ? "" : "; " + Units.count(expired) + " had expired")
                 + (deleted == 0 ? "" : "; deleted " + Units.counted(deleted, "key") + " that Redis does not have");
     }

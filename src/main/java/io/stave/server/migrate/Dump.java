@@ -1,16 +1,20 @@
 package io.stave.server.migrate;
 
 import java.io.IOException;
+import java.nio.BufferUnderflowException;
 import java.nio.charset.StandardCharsets;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.function.Function;
+import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Reads a dump of Redis, Valkey or KeyDB from front to back, an RDB file of any version up to 14 or of Valkey 9.
- * Strings are read, of all other types only as much as it takes to pass over them.
+ * Strings and hashes are read, of all other types only as much as it takes to pass over them.
  *
  * <pre>
  * "REDIS" version of 4 digits, or "VALKEY" version of 3
@@ -29,6 +33,9 @@ final class Dump {
     private static final String MODULE_LETTERS = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789-_";
 
     private static final Pattern MARK = Pattern.compile("(\\p{XDigit}{40})?");
+
+    /** In the first line of a library of functions. */
+    private static final Pattern LIBRARY = Pattern.compile("\\bname=(\\S+)");
 
     private final DumpInput in;
     private final Sink sink;
@@ -163,7 +170,11 @@ final class Dump {
                 numbers(1);
                 module();
             }
-            case 245 -> string.skip(); // a library of functions
+            case 245 -> {
+                String code = new String(string.read(Sink.EXAMPLE), StandardCharsets.UTF_8);
+                Matcher name = LIBRARY.matcher(code);
+                sink.library(name.find() ? name.group(1) : "");
+            }
             case 244 -> numbers(3); // the size of a slot
             case 243, 242 -> {
                 if (valkey) {
@@ -192,9 +203,8 @@ final class Dump {
         long length = string.open();
         byte[] key = string.readNBytes((int) Math.min(length, length > Sink.LONGEST_KEY ? Sink.EXAMPLE : length));
         string.finish();
-        if (type != 0) {
-            sink.leftOut("of type " + pass(type), database, key);
-        } else {
+        HashFields fields = new HashFields(System.currentTimeMillis());
+        if (type == 0) {
             long bytes = string.open();
             if (length > Sink.LONGEST_KEY) {
                 sink.leftOut(Sink.TOO_LONG, database, key);
@@ -202,8 +212,83 @@ final class Dump {
                 sink.string(database, key, expiry, bytes, string);
             }
             string.finish();
+        } else if (!hash(type, fields)) {
+            sink.leftOut("of type " + pass(type), database, key);
+        } else if (length > Sink.LONGEST_KEY) {
+            sink.leftOut(Sink.TOO_LONG, database, key);
+        } else {
+            sink.hash(database, key, expiry, fields);
         }
         expiry = Sink.NEVER;
+    }
+
+    /** Reads a hash; returns false if the value is none, or in a form that is not known here, and nothing was read. */
+    private boolean hash(int type, HashFields into) throws IOException {
+        switch (type) {
+            case 4 -> fields(into, false, 0);
+            case 9 -> packed(into, 2, PackedStrings::ofZipmap);
+            case 13 -> packed(into, 2, PackedStrings::ofZiplist);
+            case 16 -> packed(into, 2, PackedStrings::ofListpack);
+            case 22 -> fields(into, true, 0);
+            case 23 -> packed(into, 3, PackedStrings::ofListpack);
+            case 24 -> fields(into, true, in.littleEndian(Long.BYTES) - 1);
+            case 25 -> {
+                in.skip(Long.BYTES); // when the first field expires
+                packed(into, 3, PackedStrings::ofListpack);
+            }
+            default -> {
+                return false;
+            }
+        }
+        return true;
+    }
+
+    /**
+     * Reads fields one by one. Redis has the expiry of each before it, and Valkey behind it.
+     *
+     * @param base what the expiries of Redis are counted from, in milliseconds since 1970
+     */
+    private void fields(HashFields into, boolean expiring, long base) throws IOException {
+        for (long left = in.number(); left != 0; left--) {
+            long life = expiring && !valkey ? in.number() : 0;
+            byte[] name = text(into);
+            byte[] value = text(into);
+            long until = life == 0 ? HashFields.NEVER : base + life;
+            if (expiring && valkey) {
+                until = Math.max(HashFields.NEVER, in.littleEndian(Long.BYTES)); // -1 stands for none
+            }
+            into.add(name, value, until);
+        }
+    }
+
+    private byte @Nullable [] text(HashFields into) throws IOException {
+        long length = string.open();
+        byte[] text = into.takes(length) ? string.readNBytes((int) length) : null;
+        string.finish();
+        return text;
+    }
+
+    /**
+     * Reads fields that are packed into one string.
+     *
+     * @param parts how many strings there are of each: 3 if the last one is when it expires
+     */
+    private void packed(HashFields into, int parts, Function<byte[], List<byte[]>> form) throws IOException {
+        byte[] packed = text(into);
+        if (packed == null) {
+            return;
+        }
+        try {
+            List<byte[]> strings = form.apply(packed);
+            for (int i = 0; i < strings.size(); i += parts) {
+                long until = parts == 2
+                        ? HashFields.NEVER
+                        : Long.parseLong(new String(strings.get(i + 2), StandardCharsets.US_ASCII));
+                into.add(strings.get(i), strings.get(i + 1), until);
+            }
+        } catch (BufferUnderflowException | IndexOutOfBoundsException | IllegalArgumentException e) {
+            throw in.damaged("the fields of a hash cannot be unpacked");
+        }
     }
 
     /** Passes over a value that is no string; returns the name of its type, as {@code TYPE} answers it. */
@@ -218,7 +303,6 @@ final class Dump {
                     in.skip(digits < 253 ? digits : 0); // above are infinity and what is no number
                 }
             }
-            case 4 -> strings(2 * in.number());
             case 5 -> {
                 for (long members = in.number(); members != 0; members--) {
                     string.skip();
@@ -230,31 +314,13 @@ final class Dump {
                 module();
                 return name;
             }
-            case 9, 10, 11, 12, 13, 16, 17, 20, 23, 30 -> string.skip();
+            case 10, 11, 12, 17, 20, 30 -> string.skip();
             case 15, 19, 21, 26, 27 -> stream(type);
             case 18 -> {
                 for (long nodes = in.number(); nodes != 0; nodes--) {
                     numbers(1);
                     string.skip();
                 }
-            }
-            case 22 -> {
-                for (long fields = in.number(); fields != 0; fields--) {
-                    numbers(valkey ? 0 : 1);
-                    strings(2);
-                    in.skip(valkey ? Long.BYTES : 0);
-                }
-            }
-            case 24 -> {
-                in.skip(Long.BYTES);
-                for (long fields = in.number(); fields != 0; fields--) {
-                    numbers(1);
-                    strings(2);
-                }
-            }
-            case 25 -> {
-                in.skip(Long.BYTES);
-                string.skip();
             }
             case 32 -> {
                 Long fields = templates.get(in.number());
@@ -273,7 +339,7 @@ final class Dump {
             case 2, 11, 20 -> "set";
             case 3, 5, 12, 17 -> "zset";
             case 15, 19, 21, 26, 27 -> "stream";
-            default -> "hash";
+            default -> "hash with a template, which only a running Redis tells";
         };
     }
 

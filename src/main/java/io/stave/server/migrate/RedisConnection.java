@@ -15,6 +15,7 @@ import java.net.SocketTimeoutException;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
 import javax.net.ssl.SSLException;
 import javax.net.ssl.SSLHandshakeException;
 import javax.net.ssl.SSLParameters;
@@ -187,6 +188,42 @@ final class RedisConnection implements AutoCloseable {
         }
         endOfValue();
         return bytes;
+    }
+
+    /**
+     * Reads what {@code HSCAN} answers: some fields, and where to go on.
+     *
+     * @return the next cursor; null if the key has no hash any more
+     */
+    @Nullable
+    String fields(HashFields into) throws IOException {
+        out.flush();
+        String line = line();
+        if (line.startsWith("-WRONGTYPE")) {
+            return null;
+        }
+        if (!line.equals("*2")) {
+            Object unused = accepted(new Refusal(line.substring(1)));
+        }
+        String cursor = new String((byte[]) Objects.requireNonNull(reply()), StandardCharsets.US_ASCII);
+        for (int left = Integer.parseInt(line().substring(1)); left > 0; left -= 2) {
+            byte[] name = text(into);
+            into.add(name, text(into), HashFields.NEVER);
+        }
+        return cursor;
+    }
+
+    /** Reads a name or value, and passes over it if it is of no use. */
+    private byte @Nullable [] text(HashFields into) throws IOException {
+        int length = Integer.parseInt(line().substring(1));
+        byte[] text = null;
+        if (into.takes(length)) {
+            text = value(in.readNBytes(length), length);
+        } else {
+            in.skipNBytes(length);
+            endOfValue();
+        }
+        return text;
     }
 
     /** Takes a value, without holding it in memory. */

@@ -26,8 +26,8 @@ import picocli.CommandLine.Parameters;
         header = "Bring what Redis holds into a running server.",
         description = {
             "",
-            "Takes the strings of a dump (an RDB file, also with gzip) or of a running Redis, Valkey or KeyDB, with their"
-                    + " expiry. Database 0 goes to the namespace 'default', database 3 to '3', as with SELECT. What the"
+            "Takes the strings and hashes of a dump (an RDB file, also with gzip) or of a running Redis, Valkey or"
+                    + " KeyDB, with their expiry. Database 0 goes to the namespace 'default', database 3 to '3', as with SELECT. What the"
                     + " server has under other keys stays.",
             "",
             "Keys of other types are left out and named, and the command then exits with 1. It may be run again at any"

@@ -18,12 +18,13 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads a running Redis with {@code SCAN} and {@code GET}, which every service allows. What is written meanwhile may be
- * seen or not.
+ * Reads a running Redis with {@code SCAN}, {@code GET} and {@code HSCAN}, which every service allows. What is written
+ * meanwhile may be seen or not.
  */
 final class RedisSource {
 
     private static final byte[] COUNT = bytes("1000");
+    private static final byte[] FIRST_FIELDS = bytes("100");
     private static final Pattern KEYS = Pattern.compile("(?m)^db(\\d+):keys=(\\d+)");
 
     private static final int PROBES = 1_000;
@@ -38,8 +39,24 @@ final class RedisSource {
     private final Sink sink;
     private final Map<Long, Long> databases = new TreeMap<>();
     private final boolean part;
+    /** How many hashes are asked for together, by how long the last ones were. */
+    private int hashesTogether = FIRST_HASHES;
+
+    /** Whether this server may have fields that expire. */
+    private boolean fieldsMayExpire = true;
+
     private long selected;
     private long seen;
+
+    private static final int FIRST_HASHES = 16;
+    private static final int MOST_HASHES = 500;
+
+    /** A hash of which the first fields have come. */
+    private record Begun(
+            byte[] key,
+            long expiry,
+            HashFields fields,
+            @Nullable String cursor) {}
 
     /** Some keys, and how to ask for more. */
     private record Page(byte[] cursor, List<byte[]> keys) {
@@ -204,7 +221,69 @@ final class RedisSource {
         }
     }
 
-    /** {@return those of some keys that are no strings here; none if there is no such database} */
+    private void hashes(long database, List<byte[]> keys) throws IOException {
+        for (int from = 0; from < keys.size(); ) {
+            List<byte[]> together = keys.subList(from, Math.min(keys.size(), from + hashesTogether));
+            from += together.size();
+            for (byte[] key : together) {
+                redis.send(bytes("PTTL"), key);
+                redis.send(bytes("HSCAN"), key, bytes("0"), bytes("COUNT"), FIRST_FIELDS);
+            }
+            List<Begun> begun = new ArrayList<>();
+            long length = 1;
+            for (byte[] key : together) {
+                long life = (Long) Objects.requireNonNull(accepted(redis.reply()));
+                HashFields fields = new HashFields(System.currentTimeMillis());
+                String cursor = redis.fields(fields);
+                long expiry = life < 0 ? Sink.NEVER : System.currentTimeMillis() + life;
+                begun.add(new Begun(key, expiry, fields, cursor));
+                length += fields.bytes();
+            }
+            hashesTogether = (int) Math.max(1, Math.min(MOST_HASHES, together.size() * MOST_BYTES / length));
+            for (Begun hash : begun) {
+                finish(database, hash);
+            }
+        }
+    }
+
+    /** Reads the other fields of a hash, and hands it over. */
+    private void finish(long database, Begun hash) throws IOException {
+        HashFields fields = hash.fields;
+        String cursor = hash.cursor;
+        while (cursor != null && !cursor.equals("0") && !fields.isTooLong()) {
+            redis.send(bytes("HSCAN"), hash.key, bytes(cursor), bytes("COUNT"), COUNT);
+            cursor = redis.fields(fields);
+        }
+        if (cursor == null || fields.isEmpty() && !fields.isTooLong()) {
+            return; // It was deleted meanwhile, or has expired.
+        }
+        if (fieldsMayExpire && !fields.isTooLong()) {
+            lookForExpiries(hash.key, fields);
+        }
+        if (hash.key.length > Sink.LONGEST_KEY) {
+            sink.leftOut(Sink.TOO_LONG, database, Arrays.copyOf(hash.key, Sink.EXAMPLE));
+        } else {
+            sink.hash(database, hash.key, hash.expiry, fields);
+        }
+    }
+
+    /** Asks when fields expire, which Redis has known from 7.4 on, and Valkey from 9. */
+    private void lookForExpiries(byte[] key, HashFields fields) throws IOException {
+        List<byte[]> names = fields.names();
+        List<byte[]> words =
+                new ArrayList<>(List.of(bytes("HPTTL"), key, bytes("FIELDS"), bytes(Integer.toString(names.size()))));
+        words.addAll(names);
+        redis.send(words.toArray(byte[][]::new));
+        if (redis.reply() instanceof List<?> lives) {
+            if (lives.stream().anyMatch(life -> life instanceof Long millis && millis >= 0)) {
+                fields.expire();
+            }
+        } else {
+            fieldsMayExpire = false; // there is no such command, or no right to it
+        }
+    }
+
+    /** {@return those of some keys that are neither strings nor hashes here; none if there is no such database} */
     List<byte[]> missing(long database, List<byte[]> keys) throws IOException {
         List<byte[]> missing = new ArrayList<>();
         if (select(database) instanceof Refusal) {
@@ -214,7 +293,7 @@ final class RedisSource {
             redis.send(bytes("TYPE"), key);
         }
         for (byte[] key : keys) {
-            if (!"string".equals(accepted(redis.reply()))) {
+            if (!List.of("string", "hash").contains(String.valueOf(accepted(redis.reply())))) {
                 missing.add(key);
             }
         }
@@ -225,11 +304,15 @@ final class RedisSource {
         for (byte[] key : keys) {
             redis.send(bytes("TYPE"), key);
         }
+        List<byte[]> hashes = new ArrayList<>();
         for (byte[] key : keys) {
             Object type = accepted(redis.reply());
-            if (!"none".equals(type)) {
+            if ("hash".equals(type)) {
+                hashes.add(key);
+            } else if (!"none".equals(type)) {
                 sink.leftOut("of type " + type, database, key);
             }
         }
+        hashes(database, hashes);
     }
 }

@@ -24,7 +24,7 @@ import javax.net.ssl.SSLHandshakeException;
 import javax.net.ssl.SSLSocketFactory;
 import org.jspecify.annotations.Nullable;
 
-/** Writes to a Stave server over HTTP, alone or in a cluster, whose nodes all take writes. */
+/** Speaks to a Stave server over HTTP, alone or in a cluster, whose nodes all take writes. */
 final class ServerClient {
 
     private static final int CONNECT_MILLIS = 10_000;
@@ -75,11 +75,13 @@ final class ServerClient {
     }
 
     /** Puts one value, of any length. */
-    void put(long database, byte[] key, @Nullable String ttl, long length, InputStream value) throws IOException {
+    void put(long database, byte[] key, @Nullable String type, @Nullable String ttl, long length, InputStream value)
+            throws IOException {
         byte[] unused = ask(
                 "PUT",
                 "/kv/?namespace=" + namespace(database) + "&key64="
                         + Base64.getUrlEncoder().withoutPadding().encodeToString(key)
+                        + (type == null ? "" : "&type=" + type)
                         + (ttl == null ? "" : "&ttl=" + ttl),
                 value,
                 length,
@@ -180,7 +182,8 @@ final class ServerClient {
         }
     }
 
-    private HttpURLConnection open(String method, String path) throws IOException {
+    /** {@return a request that is not sent yet} */
+    HttpURLConnection open(String method, String path) throws IOException {
         URL url = new URL(address.tls() ? "https" : "http", address.host(), address.port(), path);
         HttpURLConnection connection = (HttpURLConnection) url.openConnection();
         if (connection instanceof HttpsURLConnection secure) {
@@ -197,7 +200,7 @@ final class ServerClient {
     }
 
     /** Fails with the name of the server, for the import speaks to Redis too. */
-    private void connect(HttpURLConnection connection) throws ConnectException {
+    void connect(HttpURLConnection connection) throws ConnectException {
         try {
             connection.connect();
         } catch (IOException e) {
@@ -212,7 +215,8 @@ final class ServerClient {
         return failure;
     }
 
-    private CommandException refusal(int status, byte[] answer) {
+    /** {@return what an answer that is no success says} */
+    CommandException refusal(int status, byte[] answer) {
         String message = "";
         try (JsonParser json = Json.FACTORY.createParser(answer)) {
             while (json.nextToken() != null) {
@@ -227,7 +231,7 @@ final class ServerClient {
                 ExitCode.FAILED,
                 "the server at " + address + " refuses with " + status
                         + (message == null || message.isEmpty() ? ", and may be no Stave server" : ": " + message)
-                        + (status == 401 ? "; put a token with the right 'write' into the variable STAVE_TOKEN" : ""));
+                        + (status == 401 ? "; put a token that may do this into the variable STAVE_TOKEN" : ""));
     }
 
     private static void pause() {

@@ -29,10 +29,21 @@ interface Sink {
     void string(long database, byte[] key, long expiry, long length, InputStream value) throws IOException;
 
     /**
+     * Takes a hash.
+     *
+     * @param expiry in milliseconds since 1970, or {@link #NEVER}
+     * @param fields all that have come of it
+     */
+    void hash(long database, byte[] key, long expiry, HashFields fields) throws IOException;
+
+    /**
      * Takes note of a key that is not brought over.
      *
      * @param kind what it is, as in "3 keys of type hash": {@code of type hash}
      * @param key its beginning, if it is too long
      */
     void leftOut(String kind, long database, byte[] key) throws IOException;
+
+    /** Takes note of a library of functions, which is not brought over either. */
+    void library(String name);
 }

@@ -1,4 +1,4 @@
-/** Brings over what Redis holds, from a dump or a running server. */
+/** Brings over what others hold: Redis, once, and another server, for as long as it is followed. */
 @NullMarked
 package io.stave.server.migrate;
 

@@ -1,6 +1,7 @@
 package io.stave.server.redis;
 
 import io.stave.server.common.AccessException;
+import io.stave.server.common.Grant;
 import io.stave.server.common.Grant.Right;
 import io.stave.server.common.Shared;
 import io.stave.server.figures.HotKeys;
@@ -14,12 +15,15 @@ import io.stave.service.Command;
 import io.stave.service.Key;
 import io.stave.service.KeyValueService;
 import io.stave.service.KeyValueService.Consistency;
+import io.stave.service.Message;
 import io.stave.service.Namespace;
 import io.stave.service.ServiceException;
+import io.stave.service.Slots;
 import io.stave.service.Transaction;
 import io.stave.service.Transaction.Outcome;
 import io.stave.service.Value;
 import java.util.List;
+import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.function.BiFunction;
@@ -29,9 +33,9 @@ import org.jspecify.annotations.Nullable;
 /**
  * Who is at the other end of a connection, and what the server remembers of him: his rights, his namespace, his
  * transaction. Commands do their work through this, in a transaction or not. Used by one event loop; others read a few
- * fields to tell who is there.
+ * fields to tell who is there. A script is one without a connection.
  */
-public final class Client {
+public class Client {
 
     /** To make the steps of so many words takes a millisecond. */
     private static final int MANY = 2_000;
@@ -39,10 +43,9 @@ public final class Client {
     /** So many words may a command have that is not about keys. */
     private static final int MOST_OPTIONS = 1_000;
 
-    private final Connection connection;
-    private final Replies replies;
+    private final @Nullable Connection connection;
     private final Executor workers;
-    private final Clients clients;
+    private final @Nullable Clients clients;
     private final Verbs verbs;
     private final HotKeys.Listener hotKeys;
     private final Shared shared;
@@ -50,7 +53,7 @@ public final class Client {
     private final long id;
     private final About about = new About();
     private boolean resp3;
-    private Namespace namespace = Namespace.DEFAULT;
+    private volatile Namespace namespace = Namespace.DEFAULT;
     private Consistency consistency = Consistency.QUORUM;
 
     private final Watched watched = new Watched();
@@ -64,25 +67,36 @@ public final class Client {
 
     Client(Connection connection, RedisFrontEnd frontEnd, Shared shared) {
         this.connection = connection;
-        this.replies = connection.replies();
         this.workers = frontEnd.workers();
         this.clients = frontEnd.clients();
         this.verbs = frontEnd.verbs();
         this.hotKeys = frontEnd.hotKeys();
         this.shared = shared;
         this.login = new Login(shared.access());
-        this.id = clients.next();
+        this.id = frontEnd.clients().next();
+    }
+
+    /** One without a connection. */
+    protected Client(Shared shared, Verbs verbs) {
+        this.connection = null;
+        this.workers = Runnable::run;
+        this.clients = null;
+        this.verbs = verbs;
+        this.hotKeys = shared.requests().recent().hotKeys().listener();
+        this.shared = shared;
+        this.login = new Login(shared.access());
+        this.id = 0;
     }
 
     /** Lets others see him, who may ask at once for what all his connection holds. */
     void enter() {
-        clients.add(this);
+        clients().add(this);
     }
 
     /** Sees whether his rights are still the same, if tokens were made or withdrawn. */
     void refresh() {
         if (login.refresh()) {
-            connection.strangerIs(!login.isKnown());
+            connection().strangerIs(!login.isKnown());
         }
     }
 
@@ -94,7 +108,7 @@ public final class Client {
     public void login(String user, String token) {
         Namespace own = login.as(user, token).namespace();
         namespace = own == null ? namespace : own;
-        connection.strangerIs(false);
+        connection().strangerIs(false);
     }
 
     public Login login() {
@@ -105,6 +119,7 @@ public final class Client {
     public void reset() {
         leaveTransaction(true);
         watched.clear();
+        replies().endSubscriptions();
         about.name = "";
         form(false);
         if (off) {
@@ -119,7 +134,7 @@ public final class Client {
     /** To be called when the connection has ended. */
     void close() {
         leaveTransaction(true);
-        clients.remove(this);
+        clients().remove(this);
     }
 
     /**
@@ -164,12 +179,16 @@ public final class Client {
         int count = words.count();
         if (verb == verbs.unknown() || (verb.arity < 0 ? count < -verb.arity : count != verb.arity)) {
             if (verbs.isHttp(words)) {
-                connection.endHttp();
+                connection().endHttp();
             }
             throw verb == verbs.unknown() ? Verbs.unknown(words) : wrongNumber(verb.lowerCase());
         }
         if (verb.group != Group.STRANGERS) {
             login.checkKnown();
+        }
+        if (!resp3 && isSubscribed() && !verb.isForSubscribers()) {
+            throw new ReplyException("ERR Can't execute '" + verb.lowerCase() + "': only (P|S)SUBSCRIBE / "
+                    + "(P|S)UNSUBSCRIBE / PING / QUIT / RESET are allowed in this context");
         }
         if (verb.isAboutKeys()) {
             login.check(verb.right(), namespace);
@@ -217,7 +236,7 @@ public final class Client {
     /** Reads a key. */
     public void read(Key key, Reply<@Nullable Value> answer) {
         if (queue == null) {
-            replies.read(key, consistency, answer);
+            replies().read(key, consistency, answer);
         } else {
             enqueue(
                     queue,
@@ -229,7 +248,7 @@ public final class Client {
     /** Has one command of the service carried out. */
     public void change(Command command, Reply<Outcome> answer) {
         if (queue == null) {
-            replies.execute(command, answer);
+            replies().execute(command, answer);
         } else {
             enqueue(queue, List.of(command), answer);
         }
@@ -238,7 +257,7 @@ public final class Client {
     /** Has a few carried out at one point in time; the outcome has a result for each. */
     public void changeTogether(List<Command> commands, Reply<Outcome> answer) {
         if (queue == null) {
-            replies.execute(commands, replies.cost(), answer);
+            replies().execute(commands, replies().cost(), answer);
         } else {
             enqueue(queue, commands, answer);
         }
@@ -251,28 +270,62 @@ public final class Client {
      */
     public void change(Words words, BiFunction<Words, Namespace, List<Command>> commands, Reply<Outcome> answer) {
         TransactionQueue transaction = queue;
-        if (words.count() <= MANY) {
+        if (words.count() <= MANY || connection == null) {
             List<Command> all = commands.apply(words, namespace);
             all.forEach(command -> hotKeys.asked(namespace, command.key()));
             changeTogether(all, answer);
         } else if (!waits()) {
             long cost = words.cost();
-            Words own = connection.detachWords();
+            Words own = connection().detachWords();
             Namespace chosen = namespace;
             CompletableFuture<List<Command>> made = work(() -> commands.apply(own, chosen));
             if (transaction == null) {
                 Consistency level = consistency;
-                replies.await(
-                        made.thenCompose(all -> service().execute(new Transaction(all, List.of(), false, null), level)),
-                        cost,
-                        answer);
+                replies()
+                        .await(
+                                made.thenCompose(
+                                        all -> service().execute(new Transaction(all, List.of(), false, null), level)),
+                                cost,
+                                answer);
             } else {
-                replies.await(made, cost, (all, out) -> {
+                replies().await(made, cost, (all, out) -> {
                     transaction.add(all, cost, answer);
                     out.queued();
                 });
             }
         }
+    }
+
+    /**
+     * Likewise commands that have nothing to do with each other, so that their keys may lie in several shards.
+     *
+     * @param commands one for each word behind the first
+     */
+    public void changeEach(Words words, BiFunction<Words, Namespace, List<Command>> commands, Reply<Outcome> answer) {
+        if (queue != null || connection == null || !service().isDivided() || isInOneSlot(words)) {
+            change(words, commands, answer);
+        } else if (!waits()) {
+            long cost = words.cost();
+            Words own = connection().detachWords();
+            Namespace chosen = namespace;
+            Consistency level = consistency;
+            replies()
+                    .await(
+                            work(() -> commands.apply(own, chosen))
+                                    .thenCompose(all -> service().executeEach(all, level)),
+                            cost,
+                            answer);
+        }
+    }
+
+    private boolean isInOneSlot(Words words) {
+        int slot = Slots.of(words.key(1, namespace));
+        for (int i = 2; i < words.count(); i++) {
+            if (Slots.of(words.key(i, namespace)) != slot) {
+                return false;
+            }
+        }
+        return true;
     }
 
     /** Completes with the versions of all keys that a command names. */
@@ -281,7 +334,7 @@ public final class Client {
         if (words.count() <= MANY) {
             return Versions.of(service, Versions.reads(words, namespace), level);
         }
-        Words own = connection.detachWords();
+        Words own = connection().detachWords();
         Namespace chosen = namespace;
         return work(() -> Versions.reads(own, chosen)).thenCompose(reads -> Versions.of(service, reads, level));
     }
@@ -289,26 +342,30 @@ public final class Client {
     /** Replies with what is known. */
     public void reply(Reply<@Nullable Void> answer) {
         if (queue == null) {
-            replies.reply(answer);
+            replies().reply(answer);
         } else {
             enqueue(queue, List.of(), (outcome, out) -> out.write(answer, null));
         }
     }
 
     private void enqueue(TransactionQueue transaction, List<Command> commands, Reply<Outcome> answer) {
-        transaction.add(commands, replies.cost(), answer);
-        replies.reply((nothing, out) -> out.queued());
+        if (connection == null) {
+            transaction.add(commands, 0, answer);
+        } else {
+            transaction.add(commands, replies().cost(), answer);
+            replies().reply((nothing, out) -> out.queued());
+        }
     }
 
     /** As {@link Connection#waits}: for commands that need those before them to be over. */
     public boolean waits() {
-        waited = connection.waits();
+        waited = connection().waits();
         return waited;
     }
 
     /** Replies when a future is complete, which the next command waits for; never in a transaction. */
     public <T extends @Nullable Object> void await(CompletableFuture<T> future, Reply<T> answer) {
-        replies.await(future, replies.cost(), answer);
+        replies().await(future, replies().cost(), answer);
     }
 
     /** Has another thread do what takes longer than others of this event loop should wait. */
@@ -359,32 +416,56 @@ public final class Client {
     /** Switches replies off or on, from this command on. */
     public void silence(boolean isOff) {
         off = isOff;
-        replies.silence(isOff);
+        replies().silence(isOff);
     }
 
     /** He wants no reply to this command and the next one. */
     public void skipNext() {
         skipsNext = true;
-        replies.silence(true);
+        replies().silence(true);
+    }
+
+    /** Whether he listens to anything. */
+    public boolean isSubscribed() {
+        return connection != null && replies().isSubscribed();
+    }
+
+    /** {@return a message of his to those who listen to a channel} */
+    public Message message(boolean sharded, byte[] channel, byte[] text) {
+        return new Message(namespace, grant().namespace() != null, sharded, channel, text);
+    }
+
+    /** What he may do. */
+    protected Grant grant() {
+        return login.grant();
+    }
+
+    /** Whether he may hear one; on any thread. */
+    boolean mayHear(Message message) {
+        return login.mayHear(message, namespace);
     }
 
     /** In which form he wants replies, from this one on. */
     public void form(boolean isResp3) {
         resp3 = isResp3;
-        connection.form(isResp3);
+        connection().form(isResp3);
     }
 
     public Connection connection() {
-        return connection;
+        return Objects.requireNonNull(connection, "a script has none");
+    }
+
+    private Replies replies() {
+        return connection().replies();
     }
 
     /** The long value that he sends. */
     public IncomingValue incoming() {
-        return connection.incoming();
+        return connection().incoming();
     }
 
     public Clients clients() {
-        return clients;
+        return Objects.requireNonNull(clients, "a script has none");
     }
 
     public Verbs verbs() {
@@ -397,6 +478,11 @@ public final class Client {
 
     public KeyValueService service() {
         return shared.service();
+    }
+
+    /** {@return what time it is for him, in milliseconds since 1970} */
+    public long now() {
+        return service().now();
     }
 
     public boolean isResp3() {
@@ -432,13 +518,13 @@ public final class Client {
     public String describe() {
         TransactionQueue transaction = queue;
         return "id=" + id
-                + about.describe(connection)
-                + " flags=" + (transaction == null ? "N" : "x")
+                + about.describe(connection())
+                + " flags=" + (transaction != null ? "x" : isSubscribed() ? "P" : "N")
                 + " db=" + (namespace.equals(Namespace.DEFAULT) ? "0" : namespace.name())
-                + " sub=0 psub=0 ssub=0"
+                + replies().describeSubscriptions()
                 + " multi=" + (transaction == null ? -1 : transaction.size())
                 + " watch=" + watched.size()
-                + connection.describeMemory()
+                + connection().describeMemory()
                 + " redir=-1 user=" + login.name()
                 + " resp=" + (resp3 ? 3 : 2);
     }

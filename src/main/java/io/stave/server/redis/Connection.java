@@ -6,6 +6,7 @@ import io.netty.channel.ChannelInboundHandlerAdapter;
 import io.netty.channel.ChannelOption;
 import io.netty.channel.WriteBufferWaterMark;
 import io.netty.channel.socket.ChannelInputShutdownEvent;
+import io.netty.handler.timeout.IdleStateEvent;
 import io.stave.server.common.Memory;
 import io.stave.server.common.Memory.Share;
 import io.stave.server.common.Shared;
@@ -94,6 +95,10 @@ public final class Connection extends ChannelInboundHandlerAdapter implements Su
         client.enter();
     }
 
+    Client client() {
+        return client;
+    }
+
     public NetSocket socket() {
         return socket;
     }
@@ -127,7 +132,7 @@ public final class Connection extends ChannelInboundHandlerAdapter implements Su
     public void userEventTriggered(ChannelHandlerContext from, Object event) {
         if (event instanceof ChannelInputShutdownEvent) {
             end();
-        } else {
+        } else if (!(event instanceof IdleStateEvent) || !client.isSubscribed()) { // who listens need not speak
             from.fireUserEventTriggered(event);
         }
     }
@@ -261,7 +266,9 @@ public final class Connection extends ChannelInboundHandlerAdapter implements Su
             if (refusal != null) {
                 client.refuse(refusal);
             }
-            client.run(verb, words);
+            if (!replies.pending().holdsUp(verb) || !waits()) {
+                client.run(verb, words);
+            }
         } catch (ReplyException e) {
             replies.reply((nothing, to) -> to.error(String.valueOf(e.getMessage())));
         } catch (RuntimeException e) {
@@ -361,9 +368,14 @@ public final class Connection extends ChannelInboundHandlerAdapter implements Su
                         ? "sent half a command for a minute"
                         : share.isGreedy(now) ? "held memory for seconds that others need" : null;
         if (reason != null) {
-            LOG.log(Level.INFO, "closed the connection of " + get() + ", which has " + reason);
-            close();
+            close(reason);
         }
+    }
+
+    /** Closes it because of what its client has done; on any thread. */
+    void close(String reason) {
+        LOG.log(Level.INFO, "closed the connection of " + get() + ", which has " + reason);
+        close();
     }
 
     /** Closes the connection of somebody who speaks HTTP, before more of his request is taken for commands. */

@@ -33,7 +33,7 @@ public final class IncomingValue implements Parser.LongWords {
      *
      * @param goOn called on any thread when more can be taken than before
      */
-    IncomingValue(Client client, Share share, Runnable goOn) {
+    public IncomingValue(Client client, Share share, Runnable goOn) {
         this.client = client;
         this.share = share;
         this.goOn = goOn;

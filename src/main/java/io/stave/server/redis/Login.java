@@ -5,9 +5,11 @@ import io.stave.server.common.AccessException;
 import io.stave.server.common.Grant;
 import io.stave.server.common.Grant.Right;
 import io.stave.server.redis.resp.ReplyException;
+import io.stave.service.Message;
 import io.stave.service.Namespace;
 import io.stave.service.ServiceException;
 import java.util.List;
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /** Who a client has said he is, and what he may do. */
@@ -16,7 +18,7 @@ public final class Login {
     private final Access access;
 
     /** What he may do; null if he first has to say who he is. */
-    private @Nullable Grant grant;
+    private volatile @Nullable Grant grant;
 
     private @Nullable String secret;
 
@@ -99,6 +101,25 @@ public final class Login {
             }
             throw new ReplyException("NOAUTH Authentication required.");
         }
+    }
+
+    /** {@return what he may do} */
+    public Grant grant() {
+        checkKnown();
+        return Objects.requireNonNull(grant);
+    }
+
+    /**
+     * Whether he may hear a message: his token has to be good for the namespace of its sender, and the sender's for
+     * his.
+     *
+     * @param chosen the namespace that he uses
+     */
+    boolean mayHear(Message message, Namespace chosen) {
+        Grant rights = grant;
+        return rights != null
+                && (rights.namespace() == null || rights.namespace().equals(message.namespace()))
+                && (!message.onlyThere() || chosen.equals(message.namespace()));
     }
 
     /** {@return the name of his token} */

@@ -33,7 +33,10 @@ final class Pending<T extends @Nullable Object> extends Arrival
 
     private boolean isLong;
 
-    /** Whether the result is known; for the event loop. */
+    /** Whether the reply is written; for the event loop, as the next one is. */
+    boolean ended;
+
+    /** Whether the result is known. */
     boolean done;
 
     Pending(
@@ -98,6 +101,7 @@ final class Pending<T extends @Nullable Object> extends Arrival
 
     /** Called when the reply is written, or will never be. */
     void end() {
+        ended = true;
         connection.share().give(held);
     }
 }

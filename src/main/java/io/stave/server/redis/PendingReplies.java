@@ -1,6 +1,8 @@
 package io.stave.server.redis;
 
+import io.stave.server.redis.Verb.Group;
 import java.util.ArrayDeque;
+import java.util.Iterator;
 import org.jspecify.annotations.Nullable;
 
 /** The commands of a connection that have no reply yet, in their order. For its event loop. */
@@ -18,6 +20,7 @@ final class PendingReplies {
     private long most = MOST_BYTES;
 
     private int writes;
+    private int scripts;
 
     /** The command whose reply the next command has to wait for. */
     private @Nullable Pending<?> barrier;
@@ -36,6 +39,7 @@ final class PendingReplies {
         replies.add(reply);
         bytes += reply.bytes;
         writes += reply.isWrite ? 1 : 0;
+        scripts += reply.verb.isScript() ? 1 : 0;
     }
 
     boolean isEmpty() {
@@ -45,6 +49,11 @@ final class PendingReplies {
     /** Whether something may be changed by them, so that a read must not pass. */
     boolean hasWrites() {
         return writes > 0;
+    }
+
+    /** Whether another command than those has to wait: for scripts, or for anything else. */
+    boolean holdsUp(Verb verb) {
+        return verb.isScript() ? scripts < replies.size() : scripts > 0;
     }
 
     /** Whether a read is under way, which must not see what is written after it. */
@@ -58,6 +67,18 @@ final class PendingReplies {
             }
         }
         return false;
+    }
+
+    /** The last one that may send messages when it takes effect; null if there is none. */
+    @Nullable
+    Pending<?> publisher() {
+        for (Iterator<Pending<?>> latest = replies.descendingIterator(); latest.hasNext(); ) {
+            Pending<?> reply = latest.next();
+            if (reply.verb.isScript() || reply.verb.group == Group.TRANSACTION) {
+                return reply;
+            }
+        }
+        return null;
     }
 
     /** Whether the next command has to wait. */
@@ -86,6 +107,7 @@ final class PendingReplies {
         Pending<?> first = replies.remove();
         bytes -= first.bytes;
         writes -= first.isWrite ? 1 : 0;
+        scripts -= first.verb.isScript() ? 1 : 0;
         if (barrier == first) {
             barrier = null;
         }

@@ -4,12 +4,15 @@ import io.netty.channel.ChannelHandlerContext;
 import io.stave.server.common.Memory;
 import io.stave.server.common.Memory.Share;
 import io.stave.server.common.Shared;
+import io.stave.server.redis.channels.Subscriber;
 import io.stave.server.redis.resp.Output;
 import io.stave.server.redis.resp.Reply;
 import io.stave.server.redis.resp.Sender;
 import io.stave.service.Command;
 import io.stave.service.Key;
 import io.stave.service.KeyValueService.Consistency;
+import io.stave.service.Message;
+import io.stave.service.Procedure;
 import io.stave.service.Transaction.Outcome;
 import io.stave.service.Value;
 import java.util.List;
@@ -23,6 +26,9 @@ import org.jspecify.annotations.Nullable;
  */
 public final class Replies {
 
+    /** So many messages are sent before others have their turn. */
+    private static final int MOST_MESSAGES = 1_000;
+
     /** What a value counts that is being read: nobody knows how long it is. */
     private static final int READ_BYTES = 4 << 10;
 
@@ -34,9 +40,16 @@ public final class Replies {
     private final Sender sender;
     private final PendingReplies pending = new PendingReplies();
     private final Writes writes;
+    private final Calls calls;
 
     /** One that takes longer than others may wait: nothing else is done for this client until it is over. */
     private @Nullable LongReply longReply;
+
+    /** What the client listens to; null if he never has. */
+    private @Nullable Subscriber subscriber;
+
+    /** The command whose reply comes before the messages that there are: it may have sent them itself. */
+    private @Nullable Pending<?> publisher;
 
     private boolean closed;
 
@@ -54,6 +67,7 @@ public final class Replies {
         this.share = share;
         this.sender = new Sender(context);
         this.writes = new Writes(connection, frontEnd.rewrites());
+        this.calls = new Calls(connection);
         this.verb = frontEnd.verbs().unknown();
     }
 
@@ -77,7 +91,7 @@ public final class Replies {
     }
 
     /** Changes whether this reply is wanted. */
-    void silence(boolean unwanted) {
+    public void silence(boolean unwanted) {
         silent = unwanted;
     }
 
@@ -147,6 +161,11 @@ public final class Replies {
         writes.add(add(answer, true, bytes), commands);
     }
 
+    /** Has the service run a procedure, behind those before it. */
+    public void call(Procedure.Call call, Reply<byte[]> answer) {
+        calls.add(add(answer, true, cost), call);
+    }
+
     /** Replies when a future is complete; the next command waits for that. Until then so many bytes are taken. */
     public <T extends @Nullable Object> void await(CompletableFuture<T> future, long bytes, Reply<T> answer) {
         Pending<T> reply = add(answer, true, bytes);
@@ -166,7 +185,10 @@ public final class Replies {
 
     /** About how many bytes they take, and those that the client has not read. */
     long bytes() {
-        return sender.unsent() + pending.bytes() + (longReply == null ? 0 : longReply.bytes());
+        return sender.unsent()
+                + pending.bytes()
+                + (longReply == null ? 0 : longReply.bytes())
+                + (subscriber == null ? 0 : subscriber.bytes());
     }
 
     /** Whether the client gets no reply to another command before he has read some, or something has ended. */
@@ -208,6 +230,9 @@ public final class Replies {
     /** Counts a command whose reply is written. */
     void ended(Pending<?> reply, boolean failed) {
         frontEnd.tally().add(reply.verb, reply.began, !failed, connection);
+        if (reply == publisher) {
+            ring();
+        }
     }
 
     private void written(Output out, int place, boolean unwanted) {
@@ -228,6 +253,7 @@ public final class Replies {
     /** Sends what was written, and to the service what can go there now. */
     void send(Output out) {
         writes.send();
+        calls.send();
         frontEnd.clients().traffic.bytesSent.add(out.length());
         sender.send(out);
     }
@@ -238,12 +264,102 @@ public final class Replies {
             longReply.goOn();
         }
         writes.send();
+        ring();
     }
 
     /** Called when a long reply is over. */
     void longReplySent() {
         longReply = null;
         connection.run();
+        ring();
+    }
+
+    /** {@return what the client listens to} */
+    public Subscriber subscriber() {
+        Subscriber known = subscriber;
+        if (known == null) {
+            known = new Subscriber(share, new Line());
+            subscriber = known;
+        }
+        return known;
+    }
+
+    boolean isSubscribed() {
+        return subscriber != null && subscriber.isSubscribed();
+    }
+
+    String describeSubscriptions() {
+        return subscriber == null ? " sub=0 psub=0 ssub=0" : subscriber.describe();
+    }
+
+    void endSubscriptions() {
+        if (subscriber != null) {
+            subscriber.close();
+            subscriber = null;
+        }
+    }
+
+    /** Has messages sent that could not be sent before. */
+    private void ring() {
+        if (subscriber != null && subscriber.hasNext()) {
+            frontEnd.arrived(new Messages());
+        }
+    }
+
+    /** The way from those who publish to the client. */
+    private final class Line implements Subscriber.Line {
+        @Override
+        public boolean mayHear(Message message) {
+            return connection.client().mayHear(message);
+        }
+
+        @Override
+        public void ring() {
+            frontEnd.arrived(new Messages());
+        }
+
+        @Override
+        public void cut() {
+            connection.close("left more messages unread than there is memory for");
+        }
+    }
+
+    /** Messages on their way to the client, which come between two replies. */
+    private final class Messages extends Arrival {
+        Messages() {
+            super(Replies.this.connection);
+        }
+
+        @Override
+        void arrive() {
+            publisher = publisher == null ? pending.publisher() : publisher;
+            if (publisher != null && !publisher.ended) {
+                return;
+            }
+            publisher = null;
+            Output out = frontEnd.output();
+            out.form(connection.client().isResp3());
+            int count = 0;
+            while (subscriber != null && longReply == null && context.channel().isWritable()) {
+                byte[] next = count++ == MOST_MESSAGES ? null : subscriber.next();
+                if (next == null) {
+                    break;
+                }
+                out.push(next);
+                if (out.length() >= shared.memory().buffer()) {
+                    sendMessages(out);
+                }
+            }
+            sendMessages(out);
+            if (count > MOST_MESSAGES) {
+                Replies.this.ring();
+            }
+        }
+
+        private void sendMessages(Output out) {
+            frontEnd.clients().traffic.bytesSent.add(out.length());
+            sender.send(out);
+        }
     }
 
     /** Whether the client has read nothing for a minute, though there is something; to be called once a second. */
@@ -262,7 +378,9 @@ public final class Replies {
         if (longReply != null) {
             longReply.close();
         }
+        endSubscriptions();
         writes.close();
+        calls.close();
         frontEnd.rewrites().release(connection);
         pending.close();
     }

@@ -34,6 +34,8 @@ public final class Results {
         long bytes = 0;
         if (answer instanceof Value value) {
             bytes = value.bytes().length;
+        } else if (answer instanceof byte[] reply) {
+            bytes = reply.length;
         } else if (answer instanceof Outcome outcome) {
             for (Result result : outcome.results()) {
                 Value value = result.value();
@@ -41,7 +43,8 @@ public final class Results {
             }
         } else if (answer instanceof Page page) {
             for (Item item : page.items()) {
-                bytes += OVERHEAD + item.key().length;
+                Value value = item.value();
+                bytes += OVERHEAD + item.key().length + (value == null ? 0 : value.bytes().length);
             }
         } else if (answer instanceof List<?> list) {
             for (Object element : list) {

@@ -2,6 +2,7 @@ package io.stave.server.redis;
 
 import io.stave.server.common.Memory;
 import io.stave.service.Command;
+import io.stave.service.HashCommand;
 import io.stave.service.Value;
 import java.util.ArrayDeque;
 
@@ -29,7 +30,7 @@ final class Rewrites {
      * @param read how long the values are that this client reads
      */
     static long bytes(Command command, long read) {
-        if (command instanceof Command.Get) {
+        if (command instanceof Command.Get || command instanceof HashCommand) {
             return read > Memory.UNCOUNTED ? read : 0;
         }
         boolean rewrites = command instanceof Command.Append

@@ -17,6 +17,7 @@ public final class TransactionQueue {
     private final Namespace before;
     private final List<Command> commands = new ArrayList<>();
     private final List<Part> parts = new ArrayList<>();
+    private final List<Runnable> afterwards = new ArrayList<>();
     private long bytes;
     private boolean aborted;
 
@@ -44,6 +45,17 @@ public final class TransactionQueue {
         bytes = 0;
         commands.clear();
         parts.clear();
+        afterwards.clear();
+    }
+
+    /** Has something done once the transaction has taken effect, whether or not the client is still there. */
+    public void afterwards(Runnable action) {
+        afterwards.add(action);
+    }
+
+    /** {@return what is to be done then, in this order} */
+    public List<Runnable> afterwards() {
+        return afterwards;
     }
 
     public boolean isAborted() {
@@ -61,6 +73,11 @@ public final class TransactionQueue {
     /** About how much memory it takes. */
     public long bytes() {
         return bytes;
+    }
+
+    /** Writes the reply to the only command. */
+    public void writeOne(Outcome outcome, Output out) {
+        out.write(parts.get(0).answer, outcome);
     }
 
     /** Writes the replies to all commands. */

@@ -40,6 +40,12 @@ public final class Verb {
         WRITE,
         /** Reads a whole namespace. */
         READ_ALL,
+        /** Runs a script. */
+        SCRIPT,
+        /** Sends a message to whoever listens; may stand in a transaction. */
+        PUBLISH,
+        /** Changes to what a client listens; may stand in a transaction, but in no script. */
+        SUBSCRIBE,
         /** Changes a whole namespace. */
         WRITE_ALL,
         /** About the connection; may stand in a transaction. */
@@ -56,7 +62,7 @@ public final class Verb {
     public final int arity;
     public final Group group;
     public final Keys keys;
-    final Handler handler;
+    public final Handler handler;
 
     private final Requests requests;
     private @Nullable Kind kind;
@@ -90,20 +96,36 @@ public final class Verb {
         return known;
     }
 
-    /** Whether it is about keys, so that its user needs a right to their namespace. */
+    /** Whether it is about keys or messages, so that its user needs a right to their namespace. */
     public boolean isAboutKeys() {
         return group.compareTo(Group.WRITE_ALL) <= 0;
     }
 
-    Right right() {
+    /** The right that its user needs. */
+    public Right right() {
         return switch (group) {
             case WRITE -> Right.WRITE;
             case WRITE_ALL -> Right.ADMIN;
+            case PUBLISH -> Right.WRITE;
             default -> Right.READ;
         };
     }
 
-    boolean mayBeQueued() {
-        return group == Group.READ || group == Group.WRITE || group == Group.CONNECTION;
+    /** Whether it runs a script: these follow each other without a wait, and all others wait for them. */
+    boolean isScript() {
+        return group == Group.SCRIPT;
+    }
+
+    /** Whether it may stand in a transaction. */
+    public boolean mayBeQueued() {
+        return switch (group) {
+            case READ, WRITE, PUBLISH, SUBSCRIBE, CONNECTION -> true;
+            default -> false;
+        };
+    }
+
+    /** Whether a client may use it that listens and speaks RESP2, where replies look like messages. */
+    boolean isForSubscribers() {
+        return group == Group.SUBSCRIBE || name.equals("PING") || name.equals("QUIT") || name.equals("RESET");
     }
 }

@@ -71,9 +71,9 @@ public final class Verbs {
     /** The error for a command that there is not. */
     static ReplyException unknown(Words words) {
         String name = words.beginning(0, 128);
-        if (name.matches("(?i)(eval|fcall|script).*")) {
-            // Some clients try another command for scripts whenever one is called unknown, and never end.
-            return new ReplyException("ERR there are no scripts on this server, and so no command '" + name + "'");
+        if (name.matches("(?i)fcall.*")) {
+            // Some clients try another command for functions whenever one is called unknown, and never end.
+            return new ReplyException("ERR there are no functions on this server, and so no command '" + name + "'");
         }
         int longest = 128;
         StringBuilder beginning = new StringBuilder();

@@ -9,12 +9,10 @@ import io.stave.service.Namespace;
 import io.stave.service.Result;
 import io.stave.service.ServiceException;
 import io.stave.service.ServiceException.Reason;
-import io.stave.service.Transaction;
 import io.stave.service.Transaction.Outcome;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CompletionException;
 
 /** Asks which of many keys there are, however long their values are. */
 public final class Versions {
@@ -33,9 +31,12 @@ public final class Versions {
         return reads;
     }
 
-    /** Completes with one for each read: all as of one point in time, unless their values do not fit into memory. */
+    /**
+     * Completes with one for each read: all as of one point in time, unless they lie in several shards or their values
+     * do not fit into memory.
+     */
     static CompletableFuture<List<Version>> of(KeyValueService service, List<Command> reads, Consistency consistency) {
-        return service.execute(new Transaction(reads, List.of(), false, null), consistency)
+        return service.executeEach(reads, consistency)
                 .thenApply(outcome -> versions(reads, outcome))
                 .exceptionallyCompose(failure -> {
                     int half = reads.size() / 2;
@@ -49,8 +50,8 @@ public final class Versions {
     }
 
     private static boolean isTooMuch(Throwable failure) {
-        Throwable cause = failure instanceof CompletionException ? failure.getCause() : failure;
-        return cause instanceof ServiceException known && known.reason() == Reason.VALUE_TOO_LONG;
+        return ServiceException.cause(failure) instanceof ServiceException known
+                && known.reason() == Reason.VALUE_TOO_LONG;
     }
 
     private static List<Version> versions(List<Command> reads, Outcome outcome) {

@@ -11,7 +11,7 @@ import io.stave.backup.Schedule;
 import io.stave.cluster.Founding;
 import io.stave.cluster.ReplicatedStore;
 import io.stave.cluster.node.NodeDirectory;
-import io.stave.replica.LocalStore;
+import io.stave.replica.local.LocalStore;
 import io.stave.server.common.Access;
 import io.stave.server.common.Memory;
 import io.stave.server.common.Quotas;
@@ -23,7 +23,9 @@ import io.stave.server.connections.MemoryGuard;
 import io.stave.server.figures.Requests;
 import io.stave.server.http.HttpFrontEnd;
 import io.stave.server.redis.RedisFrontEnd;
+import io.stave.server.redis.channels.Channels;
 import io.stave.server.redis.commands.RedisCommands;
+import io.stave.server.redis.scripts.Scripts;
 import io.stave.service.KeyValueService;
 import io.vertx.core.AbstractVerticle;
 import io.vertx.core.DeploymentOptions;
@@ -51,6 +53,7 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -83,6 +86,8 @@ public final class Server implements AutoCloseable {
     private final KeyValueService service;
     private final PrometheusMeterRegistry registry;
     private final Shared shared;
+    private final Scripts scripts = new Scripts();
+    private final Channels channels = new Channels();
     private final Backups backups;
     private final Connections connections;
     private final GuardedTransport transport;
@@ -114,9 +119,13 @@ public final class Server implements AutoCloseable {
             throw new StartException(e.getMessage(), e);
         }
         Exposure.check(settings, access);
+        CompletableFuture<@Nullable Void> tls =
+                certificates == null ? CompletableFuture.completedFuture(null) : certificates.prepare();
         KeyValueService service = open(settings);
         try {
-            return new Server(settings, service, access, certificates);
+            Server server = new Server(settings, service, access, certificates);
+            tls.join();
+            return server;
         } catch (RuntimeException e) {
             service.close();
             throw e;
@@ -197,6 +206,9 @@ public final class Server implements AutoCloseable {
                     .description("For how long the certificate is still good")
                     .register(registry);
         }
+        scripts.begin(shared, RedisCommands.all(shared.requests(), scripts, channels));
+        service.serve(scripts);
+        channels.connect(service);
         service.bindTo(registry);
         int loops = Math.max(2, Runtime.getRuntime().availableProcessors());
         VertxBuilder builder = Vertx.builder()
@@ -282,7 +294,8 @@ public final class Server implements AutoCloseable {
                     .requestHandler(httpFrontEnd)
                     .connectionHandler(connection -> httpFrontEnd.connect(connection, () -> {}))
                     .invalidRequestHandler(httpFrontEnd::refuse);
-            RedisFrontEnd redisFrontEnd = new RedisFrontEnd(vertx, shared, RedisCommands.all(shared.requests()));
+            RedisFrontEnd redisFrontEnd =
+                    new RedisFrontEnd(vertx, shared, RedisCommands.all(shared.requests(), scripts, channels));
             NetServer redisServer = vertx.createNetServer(redis)
                     .connectHandler(socket -> connections.redis(socket, redisFrontEnd::connect));
             https.add(httpServer);
@@ -396,6 +409,7 @@ public final class Server implements AutoCloseable {
     @Override
     public void close() {
         shared.stopping().set(true);
+        service.endWaits();
         boolean unusedTimer = vertx.cancelTimer(refreshing);
         backups.close();
         List<Future<?>> ends = new ArrayList<>();

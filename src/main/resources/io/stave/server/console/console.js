@@ -6,6 +6,8 @@
  */
 
 const PAGE = 100;
+const SEARCHED = 50_000;
+const CHANGES = 200;
 const SHOWN_BYTES = 64 * 1024;
 const SHOWN_HEX = 4 * 1024;
 const $ = id => document.getElementById(id);
@@ -107,11 +109,12 @@ function complain(text) {
 // ---------- Asking the server ----------
 
 /** Sends a request; an answer that is no success is thrown as an error with status, code and ETag. */
-async function call(method, path, headers = {}, body = undefined) {
+async function call(method, path, headers = {}, body = undefined, signal = undefined) {
   const token = sessionStorage.getItem('token');
   const answer = await fetch(path, {
     method,
     body,
+    signal,
     headers: token ? {...headers, Authorization: 'Bearer ' + token} : headers,
     // The browser is to ask for no password, and to send none that it knows.
     credentials: 'omit',
@@ -187,11 +190,11 @@ function address(namespace, key, more = {}) {
   return 'kv/' + (isPath ? parts.map(encodeURIComponent).join('/') : '') + '?' + parameters;
 }
 
-/** Where this page shows keys: as now, but for what is given. */
+/** Where this page shows keys: as now, but for what is given. A key takes the place of the changes, unless they are. */
 function link(changes) {
   const parameters = new URLSearchParams();
-  for (const [name, value] of Object.entries({...place(), ...changes})) {
-    if (name === 'prefix' ? value : value !== null && name !== 'view') {
+  for (const [name, value] of Object.entries({...place(), ...'key' in changes && {follow: null}, ...changes})) {
+    if (['prefix', 'within'].includes(name) ? value : value !== null && name !== 'view') {
       parameters.set(name, value);
     }
   }
@@ -206,9 +209,11 @@ function place() {
     view: view === '/keys' ? 'keys' : 'overview',
     namespace: get('namespace') ?? rights.namespaces[0],
     prefix: get('prefix') ?? '',
+    within: get('within') ?? '',
     from: get('from'),
     key: get('key'),
-    new: get('new')
+    new: get('new'),
+    follow: get('follow')
   };
 }
 
@@ -302,7 +307,7 @@ function showOverview(status, live) {
   // Whoever is about to follow a link wants it to stay where it is.
   if (!$('hot').matches(':focus-within') && !(matchMedia('(hover: hover)').matches && $('hot').matches(':hover'))) {
     rows('hot', live.hot_keys.map(hot => [
-      [node('a', {class: 'key', href: link({namespace: hot.namespace, prefix: null, from: null, key: keyOf(hot)})},
+      [node('a', {class: 'key', href: link({namespace: hot.namespace, prefix: null, within: null, from: null, key: keyOf(hot)})},
         (hot.namespace === 'default' ? '' : hot.namespace + ': ') + title(keyOf(hot), 100))],
       [rate(hot.per_second), 'figure']
     ]));
@@ -364,14 +369,34 @@ const before = new Map();
 
 let listed = '';
 
+/** Searches keys for a text, as far as a page is full or enough have been looked at; null if nobody waits any more. */
+async function search(namespace, prefix, within, from, isWanted) {
+  const sought = within.toLowerCase();
+  const found = {keys: [], cursor: from, searched: 0};
+  do {
+    const parameters = new URLSearchParams({namespace, prefix, limit: 1000, ...found.cursor && {cursor: found.cursor}});
+    const page = await json('api/v1/keys?' + parameters);
+    if (!isWanted()) {
+      return null;
+    }
+    found.keys.push(...page.keys.filter(item => title(keyOf(item)).toLowerCase().includes(sought)));
+    found.searched += page.keys.length;
+    found.cursor = page.cursor;
+    $('list').replaceChildren(node('p', {class: 'note', role: 'status'}, `Searched ${number(found.searched)} keys …`));
+  } while (found.cursor && found.keys.length < PAGE && found.searched < SEARCHED);
+  return found;
+}
+
 async function showList(force = false) {
-  const {namespace, prefix, from} = place();
-  const asked = JSON.stringify([namespace, prefix, from]);
+  const {namespace, prefix, within, from} = place();
+  const asked = JSON.stringify([namespace, prefix, within, from]);
   if (asked !== listed || force) {
     listed = asked;
     const parameters = new URLSearchParams({namespace, prefix, limit: PAGE, ...from && {cursor: from}});
-    const page = await json('api/v1/keys?' + parameters);
-    if (asked !== listed) {
+    const page = within
+      ? await search(namespace, prefix, within, from, () => asked === listed)
+      : await json('api/v1/keys?' + parameters);
+    if (asked !== listed || !page) {
       return;
     }
     if (page.cursor) {
@@ -381,10 +406,13 @@ async function showList(force = false) {
     $('list').replaceChildren(
       node('ul', {}, ...page.keys.map(item => node('li', {}, node('a', {class: 'key', 'data-key': keyOf(item)},
         title(keyOf(item), 200))))),
-      page.keys.length ? '' : node('p', {class: 'note'}, prefix ? 'No key begins so.' : 'There are no keys here.'),
+      page.keys.length || within ? ''
+        : node('p', {class: 'note'}, prefix ? 'No key begins so.' : 'There are no keys here.'),
+      within ? node('p', {class: 'note', role: 'status'}, (page.keys.length ? '' : 'None found. ')
+        + 'Searched ' + number(page.searched) + (page.searched === 1 ? ' key' : ' keys') + (page.cursor ? '; there are more.' : '.')) : '',
       from || page.cursor ? node('p', {class: 'buttons'},
         from ? before.has(from) ? go(before.get(from), 'Previous page') : go(null, 'First page') : null,
-        page.cursor ? go(page.cursor, 'Next page') : null) : '');
+        page.cursor ? go(page.cursor, within ? 'Search on' : 'Next page') : null) : '');
   }
   for (const item of $('list').querySelectorAll('[data-key]')) {
     item.href = link({key: item.dataset.key, new: null});
@@ -431,6 +459,7 @@ async function read(namespace, key) {
     tag: answer.headers.get('ETag'),
     type: type === 'application/octet-stream' ? '' : type,
     encoding,
+    isHash: type === 'application/vnd.stave.hash+json',
     expires: expires && Date.parse(expires)
   };
 }
@@ -442,10 +471,15 @@ let opened = null;
 
 async function showKey(message = '') {
   const mine = ++detailed;
-  const {namespace, key, new: begun} = place();
+  const {namespace, key, new: begun, follow} = place();
   const before = opened;
   opened = key;
-  $('keys').classList.toggle('open', key !== null || begun !== null);
+  following?.abort();
+  $('keys').classList.toggle('open', key !== null || begun !== null || follow !== null);
+  if (follow !== null) {
+    showChanges();
+    return;
+  }
   if (key === null) {
     $('detail').replaceChildren(...begun === null
       ? [node('p', {class: 'note', role: 'status'}, message || 'Choose a key to see its value.')]
@@ -477,10 +511,10 @@ const itemOf = key => $('list').querySelector(`[data-key="${key}"]`);
 const back = () => node('p', {class: 'back'}, node('a', {href: link({key: null, new: null})}, '‹ All keys'));
 const heading = key => node('h2', {class: 'key', tabIndex: -1}, title(key));
 
-function facts({length, tag, type, encoding, expires}) {
+function facts({length, tag, type, encoding, isHash, expires}) {
   return [node('p', {class: 'note'}, [
-    number(length) + (length === 1 ? ' byte' : ' bytes'),
-    type,
+    isHash ? 'hash' : number(length) + (length === 1 ? ' byte' : ' bytes'),
+    isHash ? null : type,
     encoding && 'packed with ' + encoding,
     'version ' + tag.replaceAll('"', ''),
     expires ? 'expires ' + time(expires) : 'does not expire'
@@ -498,10 +532,12 @@ function actions(value) {
     }
   }}, 'Download')];
   if (rights.right !== 'read') {
-    buttons.unshift(node('button', {type: 'button', onclick: () => {
-      $('detail').replaceChildren(back(), heading(value.key), editor(value));
-      $('detail').querySelector('textarea, input').focus();
-    }}, 'Edit'));
+    if (!value.isHash) { // a text would take the place of its fields
+      buttons.unshift(node('button', {type: 'button', onclick: () => {
+        $('detail').replaceChildren(back(), heading(value.key), editor(value));
+        $('detail').querySelector('textarea, input').focus();
+      }}, 'Edit'));
+    }
     buttons.push(node('button', {type: 'button', class: 'danger', onclick: event => remove(value, event.target)},
       'Delete'));
   }
@@ -565,6 +601,118 @@ function indent(shown) {
   return out;
 }
 
+// ---------- Changes as they come ----------
+
+/** Ends the request for changes when the page shows something else. */
+let following = null;
+
+/** The events of a stream; an event is one line of JSON, and another one with its cursor. */
+async function* events(body) {
+  const reader = body.pipeThrough(new TextDecoderStream()).getReader();
+  let rest = '';
+  for (let part = await reader.read(); !part.done; part = await reader.read()) {
+    const parts = (rest + part.value).split('\n\n');
+    rest = parts.pop();
+    yield* parts.map(event => JSON.parse(event.slice(event.indexOf('data: ') + 6)));
+  }
+}
+
+/** Shows what is put and deleted from now on, the last first. Not by an EventSource, which would send no token. */
+async function showChanges() {
+  const {namespace, prefix} = place();
+  const mine = following = new AbortController();
+  const state = node('p', {class: 'note', role: 'status'});
+  const list = node('ol', {class: 'changes'});
+  const name = node('h2', {tabIndex: -1}, prefix ? 'Changes of keys that begin with ' + prefix : 'Changes of all keys');
+  $('detail').replaceChildren(back(), name, state, list);
+  if (!$('find').contains(document.activeElement) || document.activeElement === $('follow')) {
+    name.focus({preventScroll: true});
+  }
+  let cursor = null;
+  while (!mine.signal.aborted) {
+    try {
+      const answer = await call('GET', 'api/v1/changes?' + new URLSearchParams({namespace, prefix}),
+        {Accept: 'text/event-stream', ...cursor && {'Last-Event-ID': cursor}}, undefined, mine.signal);
+      state.textContent = 'What is put or deleted from now on appears here.';
+      for await (const event of events(answer.body)) {
+        cursor = event.cursor;
+        list.prepend(...event.changes.reverse().map(change => node('li', {},
+          node('span', {class: 'note'}, time(Date.now() + ahead).slice(11) + (change.deleted ? ' deleted ' : ' put ')),
+          node('a', {class: 'key', href: link({key: keyOf(change), new: null})}, title(keyOf(change), 200)))));
+        [...list.children].slice(CHANGES).forEach(old => old.remove());
+      }
+    } catch (error) {
+      if (mine.signal.aborted || error.status === 401) {
+        return;
+      }
+      if (error.status && error.status !== 503) {
+        state.textContent = error.message;
+        return;
+      }
+      state.textContent = 'The server does not answer. Trying again …';
+    }
+    await new Promise(resolve => setTimeout(resolve, 1000));
+  }
+}
+
+// ---------- Comparing two texts ----------
+
+/** Pairs of a mark and a line: ' ' for lines that both have, '-' for those that go and '+' for those that come. */
+function difference(before, after) {
+  const [old, fresh] = [before.split('\n'), after.split('\n')];
+  let start = 0;
+  while (start < old.length && start < fresh.length && old[start] === fresh[start]) {
+    start++;
+  }
+  let end = 0;
+  while (end < Math.min(old.length, fresh.length) - start && old.at(-1 - end) === fresh.at(-1 - end)) {
+    end++;
+  }
+  const gone = old.slice(start, old.length - end);
+  const come = fresh.slice(start, fresh.length - end);
+  // How many lines the rests have in common; of very long ones none.
+  const common = gone.length * come.length > 4e6 ? null
+    : Array.from({length: gone.length + 1}, () => new Uint32Array(come.length + 1));
+  for (let i = gone.length - 1; common && i >= 0; i--) {
+    for (let j = come.length - 1; j >= 0; j--) {
+      common[i][j] = gone[i] === come[j] ? common[i + 1][j + 1] + 1 : Math.max(common[i + 1][j], common[i][j + 1]);
+    }
+  }
+  const lines = old.slice(0, start).map(line => [' ', line]);
+  let [i, j] = [0, 0];
+  while (i < gone.length || j < come.length) {
+    if (common && i < gone.length && j < come.length && gone[i] === come[j]) {
+      lines.push([' ', gone[i++]]);
+      j++;
+    } else if (i < gone.length && (j === come.length || !common || common[i + 1][j] >= common[i][j + 1])) {
+      lines.push(['-', gone[i++]]);
+    } else {
+      lines.push(['+', come[j++]]);
+    }
+  }
+  return [...lines, ...old.slice(old.length - end).map(line => [' ', line])];
+}
+
+/** Shows what differs, with two lines around it. */
+function comparison(before, after) {
+  if (before === after) {
+    return node('p', {class: 'note'}, 'Nothing has changed.');
+  }
+  // JSON is compared as it is shown, unless only its spaces differ.
+  const [old, fresh] = indent(before) === indent(after) ? [before, after] : [indent(before), indent(after)];
+  const lines = difference(old, fresh);
+  const isNear = i => lines.slice(Math.max(0, i - 2), i + 3).some(([kind]) => kind !== ' ');
+  const shown = [];
+  lines.forEach(([kind, line], i) => {
+    if (isNear(i)) {
+      shown.push(node(kind === '-' ? 'del' : kind === '+' ? 'ins' : 'span', {}, kind + ' ' + line + '\n'));
+    } else if (i === 0 || isNear(i - 1)) {
+      shown.push(node('span', {class: 'note'}, '…\n'));
+    }
+  });
+  return node('pre', {tabIndex: 0, 'aria-label': 'Changes'}, ...shown);
+}
+
 // ---------- Changing a key ----------
 
 // Each change says which version it is about, so that nobody overwrites what he has not seen.
@@ -581,6 +729,9 @@ function editor(value) {
   const expiry = expiryOf(value.expires);
   const button = node('button', {class: 'main'}, 'Save');
   const trouble = node('p', {class: 'bad', role: 'alert'});
+  const compared = node('div', {role: 'status'});
+  const compare = isNew || !isText ? null : node('button', {type: 'button', onclick: () =>
+    compared.replaceChildren(comparison(old.replaceAll('\r\n', '\n'), area.value))}, 'Compare');
 
   const body = async () => {
     if (file.files.length) {
@@ -621,9 +772,10 @@ function editor(value) {
     node('label', {}, isText ? 'Or a file' : 'File', file),
     ...expiry.fields,
     trouble,
-    node('div', {class: 'buttons'}, button, isNew
+    node('div', {class: 'buttons'}, button, compare, isNew
       ? node('a', {class: 'button', href: link({new: null})}, 'Cancel')
-      : node('button', {type: 'button', onclick: () => showKey().catch(explain)}, 'Cancel')));
+      : node('button', {type: 'button', onclick: () => showKey().catch(explain)}, 'Cancel')),
+    compared);
 }
 
 /** What to say when a change was refused. */
@@ -697,7 +849,7 @@ async function remove(value, button) {
 
 /** Shows what the address says. */
 async function show() {
-  const {view, namespace, prefix} = place();
+  const {view, namespace, prefix, within} = place();
   const isKeys = view === 'keys';
   $('login').hidden = true;
   $('overview').hidden = isKeys;
@@ -707,14 +859,17 @@ async function show() {
   mark($('to-keys'), isKeys);
   complain('');
   watch();
-  if (isKeys) {
-    for (const [id, value] of [['namespace', namespace], ['prefix', prefix]]) {
+  if (!isKeys) {
+    following?.abort();
+  } else {
+    for (const [id, value] of [['namespace', namespace], ['prefix', prefix], ['within', within]]) {
       if (document.activeElement !== $(id)) {
         $(id).value = value;
       }
     }
     $('new').hidden = rights.right === 'read';
     $('new').href = link({key: null, new: ''});
+    $('follow').href = link({key: null, new: null, follow: ''});
     await Promise.all([showList(), showKey()]).catch(error => {
       listed = '';
       $('list').replaceChildren();
@@ -764,7 +919,8 @@ let typing = 0;
 $('find').oninput = () => {
   clearTimeout(typing);
   typing = setTimeout(() => location.replace(link({
-    namespace: $('namespace').value || 'default', prefix: $('prefix').value, from: null, key: null, new: null
+    namespace: $('namespace').value || 'default', prefix: $('prefix').value, within: $('within').value,
+    from: null, key: null, new: null, follow: place().follow
   })), 250);
 };
 

@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.stave.cluster.control.Placement.Node;
 import io.stave.cluster.control.Placement.Places;
+import io.stave.cluster.members.Report;
 import io.stave.cluster.wire.Fields;
 import java.util.ArrayList;
 import java.util.HashMap;

@@ -107,4 +107,18 @@ class SuccessionTest {
                 new Step(ALL.get(2), false), Succession.next(of(0b0111), of(0b1011), lost, of(0b1000)), "is replaced");
         assertEquals(new Step(ALL.get(3), true), Succession.next(of(0b0011), of(0b1011), lost, of(0b1000)));
     }
+
+    /** Else the loss of another one would stop the group, though it had three to lose one of. */
+    @Test
+    void nobodyLeavesWhileTheOneThatTakesItsPlaceMayComeBack() {
+        assertNull(Succession.next(of(0b0111), of(0b1110), of(0b1000), of(0b0110)));
+        assertEquals(
+                new Step(ALL.get(3), true), Succession.next(of(0b0111), of(0b1110), List.of(), of(0b1110)), "is back");
+    }
+
+    /** The group still decides, so one of them does answer: but which? */
+    @Test
+    void nobodyLeavesWhileMostSeemToBeLost() {
+        assertNull(Succession.next(of(0b0111), of(0b1000), of(0b0011), of(0b1000)));
+    }
 }

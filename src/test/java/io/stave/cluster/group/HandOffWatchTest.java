@@ -6,7 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.stave.cluster.TestNodes;
 import io.stave.cluster.node.HandOffStore;
-import io.stave.replica.TransactionForm;
+import io.stave.replica.form.TransactionForm;
 import io.stave.service.Command.Delete;
 import io.stave.service.HandOff;
 import java.nio.file.Path;
@@ -53,7 +53,7 @@ class HandOffWatchTest {
             watch.othersAreCalm(0);
             assertEquals(ALL, watch.notes(), "one was in doubt just now");
             calmMinute(watch);
-            store.take("a:1:2", new HandOff(new Delete(TestNodes.key("k")), 1, 1));
+            store.take("a:1:2", new HandOff(new Delete(TestNodes.key("k")), 1, 1, 1));
             watch.othersAreCalm(0);
             assertEquals(ALL, watch.notes(), "this node has one itself");
         }

@@ -28,7 +28,7 @@ class LogClockTest {
     void onlyWhoLeadsSaysWhenAWriteTakesEffect() {
         assertNull(clock.begin());
         clock.lead(1_000);
-        assertTrue(begin().ofEntry() >= 1_000);
+        assertTrue(begin().ofEntry() > 1_001, "a write that a node took alone may come between");
         clock.follow();
         assertNull(clock.begin());
     }
@@ -51,10 +51,20 @@ class LogClockTest {
         assertTrue(next.ofEntry() < expiry, "who comes while it waits does not get it");
         clock.end(lock);
         clock.end(next);
-        now += 1_000 - LogClock.SLACK_MILLIS;
-        assertTrue(clock.ofEntry() < expiry);
+        now += 1_000 + 80;
+        assertTrue(clock.ofEntry() < expiry, "also if the answer takes a while");
         now += 2 * LogClock.SLACK_MILLIS;
         assertTrue(clock.ofEntry() >= expiry, "and gone soon after");
+    }
+
+    /** Or a lock would be over before its time in a cluster with little to do. */
+    @Test
+    void timeStopsForAWriteThoughNobodyLooksMeanwhile() {
+        clock.lead(1_000);
+        Stamp lock = begin();
+        now += 30_000;
+        clock.end(lock);
+        assertEquals(lock.after(LogClock.WAIT_MILLIS), clock.millis());
     }
 
     @Test
@@ -91,7 +101,7 @@ class LogClockTest {
         clock.applied(1_000 - LogClock.SLACK_MILLIS); // acknowledged when its time was up to the slack later
         now += 100;
         clock.lead(0);
-        assertEquals(1_000 + LogClock.SLACK_MILLIS + 100, clock.millis());
+        assertEquals(1_000 + LogClock.WAIT_MILLIS + 100, clock.millis());
     }
 
     @Test
@@ -99,7 +109,7 @@ class LogClockTest {
         clock.lead(1_000);
         Stamp lock = begin();
         assertFalse(clock.isLate(lock));
-        now += LogClock.SLACK_MILLIS + 1;
+        now += LogClock.WAIT_MILLIS + 1;
         assertTrue(clock.isLate(lock));
         assertTrue(clock.isUnderWay(lock));
         clock.follow();

@@ -3,12 +3,18 @@ package io.stave.cluster.route;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertInstanceOf;
 import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import com.alipay.sofa.jraft.entity.PeerId;
+import com.alipay.sofa.jraft.rpc.RpcContext;
+import com.alipay.sofa.jraft.rpc.RpcProcessor;
 import com.alipay.sofa.jraft.util.Endpoint;
 import com.google.protobuf.ByteString;
+import com.google.protobuf.BytesValue;
 import io.stave.cluster.group.NodeContext;
 import io.stave.cluster.machine.Machine;
 import io.stave.cluster.wire.Authority;
+import io.stave.cluster.wire.Listener;
 import io.stave.cluster.wire.Network;
 import io.stave.service.Command;
 import io.stave.service.Key;
@@ -18,6 +24,8 @@ import io.stave.service.ServiceException;
 import io.stave.service.ServiceException.Reason;
 import io.stave.service.Transaction;
 import java.io.IOException;
+import java.net.InetAddress;
+import java.net.ServerSocket;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -29,18 +37,20 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** A shard with three replicas that vote, whose leader nobody knows. */
+/** A shard with three replicas that vote. Nobody knows who leads it, unless a test has a leader. */
 class RemoteShardTest {
 
     @TempDir
     Path directory;
 
     private Network network;
+    private @Nullable PeerId leader;
 
     @BeforeEach
     void open() throws IOException {
@@ -54,7 +64,7 @@ class RemoteShardTest {
 
     private RemoteShard shard(Supplier<List<Endpoint>> nodes) throws IOException {
         NodeContext node = NodeContext.of(directory, Runnable::run, Machine.of(directory), Map.of(), "");
-        return new RemoteShard(network, 2, node, () -> null, nodes, () -> 3);
+        return new RemoteShard(new ShardClient(network::call, 2), node, () -> leader, nodes, () -> 3);
     }
 
     /** The other node would close the connection, on which everything else waits too. */
@@ -77,6 +87,30 @@ class RemoteShardTest {
         assertEquals(2, shard(() -> nodes).confirmed(3, 10).join());
     }
 
+    /** So a node answers that has no replica any more. */
+    @Test
+    void anEmptyAnswerConfirmsNothing() throws IOException {
+        try (ServerSocket free = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
+            leader = new PeerId("127.0.0.1", free.getLocalPort());
+        }
+        Listener listener = new Listener(network, leader.getEndpoint());
+        listener.registerProcessor(new RpcProcessor<BytesValue>() {
+            @Override
+            public void handleRequest(RpcContext context, BytesValue request) {
+                context.sendResponse(BytesValue.getDefaultInstance());
+            }
+
+            @Override
+            public String interest() {
+                return BytesValue.class.getName();
+            }
+        });
+        assertTrue(listener.init(null));
+        List<Endpoint> nodes = Collections.nCopies(3, leader.getEndpoint());
+        assertEquals(2, shard(() -> nodes).confirmed(3, 60_000).join());
+        listener.shutdown();
+    }
+
     @Test
     void aReadForWhichThereIsNoMemoryEnds() throws IOException {
         AtomicInteger looks = new AtomicInteger();
@@ -87,7 +121,9 @@ class RemoteShardTest {
             return List.of();
         });
         assertThrows(ExecutionException.class, () -> shard.get(
-                        Key.of(Namespace.DEFAULT, new byte[1]), Consistency.ONE, Deadline.ofRequest())
+                        Key.of(Namespace.DEFAULT, new byte[1]),
+                        Consistency.ONE,
+                        Deadline.ofRequest(Machine.of(directory)))
                 .get(1, TimeUnit.MINUTES));
     }
 
@@ -98,7 +134,7 @@ class RemoteShardTest {
             throw new OutOfMemoryError();
         };
         CompletableFuture<String> done = Retry.until(
-                Deadline.ofRequest(),
+                Deadline.ofRequest(Machine.of(directory)),
                 () -> CompletableFuture.completedFuture(ByteString.copyFrom(new byte[] {1}))
                         .thenApply(reply -> RemoteShard.decode(new Endpoint("a", 1), reply, greedy)),
                 () -> new ServiceException(Reason.UNAVAILABLE, "too late"));

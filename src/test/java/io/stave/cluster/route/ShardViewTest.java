@@ -37,9 +37,8 @@ class ShardViewTest {
         said.put(replica.getEndpoint(), List.of(state));
     }
 
-    @SuppressWarnings("NullAway") // The group of all nodes has no part in this.
     private ShardInfo shard() {
-        return new ShardView(null, said).describe(MAPPED, null);
+        return new ShardView(List.of(), List.of(), said).describe(MAPPED, null);
     }
 
     @Test
@@ -68,8 +67,7 @@ class ShardViewTest {
     }
 
     private boolean isLost(PeerId... nodes) {
-        @SuppressWarnings("NullAway") // as above
-        ShardView view = new ShardView(null, said);
+        ShardView view = new ShardView(List.of(), List.of(), said);
         Set<Endpoint> others = Stream.of(nodes).map(PeerId::getEndpoint).collect(Collectors.toSet());
         return view.isLost(MAPPED, said.get(A.getEndpoint()).get(0), others);
     }
@@ -116,9 +114,9 @@ class ShardViewTest {
                 new Result(0, ""));
     }
 
-    @SuppressWarnings("NullAway") // as above
     private List<PeerId> names() {
-        return new ShardView(null, said).left(2).stream().map(ShardState::name).toList();
+        return new ShardView(List.of(), List.of(), said)
+                .left(2).stream().map(ShardState::name).toList();
     }
 
     @Test
@@ -126,5 +124,29 @@ class ShardViewTest {
         assertTrue(GroupEpoch.isOf(1, new LogId(5, (1L << 32) + 1)));
         assertTrue(GroupEpoch.isOf(1, new LogId(5, 2L << 32)));
         assertFalse(GroupEpoch.isOf(1, new LogId(5, 77)));
+    }
+
+    /** Else an older replica would go on alone while the leader's node does not answer. */
+    @Test
+    void nothingIsLeftOfAShardWhileOneFollowsItsLeader() {
+        says(A, false, A, B);
+        ShardState old = new ShardState(
+                2, D, false, 1, List.of(D), List.of(), new LogId(5, 1), 0, 5, 9, "", false, new Result(0, ""));
+        said.put(D.getEndpoint(), List.of(old));
+        assertEquals(List.of(), new ShardView(List.of(), List.of(), said).left(2));
+        said.remove(A.getEndpoint());
+        assertEquals(List.of(old), new ShardView(List.of(), List.of(), said).left(2));
+    }
+
+    /** Else a new shard would count on it for minutes. */
+    @Test
+    void aDamagedReplicaIsNotMadeAgain() {
+        Part made = new Part(2, Slots.ALL, List.of(A, B), List.of(), 0, 0, 1);
+        said.put(A.getEndpoint(), List.of());
+        assertTrue(new ShardView(List.of(A, B), List.of(), said).mayBeMade(A, made));
+        ShardState damaged = new ShardState(
+                2, A, false, 1, List.of(A, B), List.of(), new LogId(), 0, 5, 9, "", true, new Result(0, ""));
+        said.put(A.getEndpoint(), List.of(damaged));
+        assertFalse(new ShardView(List.of(A, B), List.of(), said).mayBeMade(A, made));
     }
 }

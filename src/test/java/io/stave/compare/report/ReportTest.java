@@ -82,7 +82,7 @@ class ReportTest {
         peers.put("rocksdb-tuned", facts("rocksdb-tuned", "PROCESS_CRASH"));
         peers.put("lmdb", facts("lmdb", promiseOfLmdb));
         new Report(new Run(Map.of(), peers, measurements)).write(docs);
-        return Files.readString(docs.resolve(Report.PAGE));
+        return Files.readString(docs.resolve(Report.PAGE)) + Files.readString(docs.resolve("performance/RESULTS.md"));
     }
 
     private static Run.PeerFacts facts(String title, String unforced) {

@@ -144,7 +144,11 @@ class FullDiskTest {
                 directory.capacity(capacity);
             }
             directory.capacity(capacity + 1000);
-            GateDirectory.Gate gate = gated.hold(GateDirectory.Act.FORCE, GateDirectory::segment);
+            // The next segment may just be being created, which is no put.
+            GateDirectory.Gate gate = gated.hold(
+                    GateDirectory.Act.FORCE,
+                    name -> GateDirectory.segment(name)
+                            && !Thread.currentThread().getName().startsWith("stave-roll"));
             Background<Long> leader = Background.run(() -> store.put(new byte[] {1}, new byte[10]));
             gate.awaitArrivals(1);
             Background<Long> put = Background.run(() -> store.put(new byte[] {2}, new byte[3000]))

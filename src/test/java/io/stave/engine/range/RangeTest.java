@@ -23,8 +23,11 @@ import io.stave.engine.support.Silence;
 import io.stave.io.SimulatedDirectory;
 import java.util.ArrayList;
 import java.util.Collections;
+import java.util.HashSet;
 import java.util.List;
 import java.util.NoSuchElementException;
+import java.util.Random;
+import java.util.Set;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
@@ -83,6 +86,31 @@ class RangeTest {
         Collections.reverse(backwards);
         assertEquals(backwards, keys(store.range(null, null).descending()));
         assertEquals(inOrder, keys(store.range(null, null).descending().descending()));
+    }
+
+    @Test
+    void longKeysThatBeginAlikeComeInOrder() {
+        SimulatedDirectory another = new SimulatedDirectory();
+        try (Stave large = Engine.open(another, OPTIONS.segmentLength(1 << 20), true)) {
+            List<String> inOrder = new ArrayList<>();
+            for (int i = 100; i < 200; i++) {
+                inOrder.add("k".repeat(30_000) + i);
+            }
+            List<String> shuffled = new ArrayList<>(inOrder);
+            Collections.shuffle(shuffled, new Random(1));
+            shuffled.forEach(key -> large.put(bytes(key), bytes("value of " + key)));
+            assertEquals(inOrder, keys(large.range(null, null)));
+            assertEquals(inOrder.subList(31, 100), keys(large.range(null, null).after(bytes(inOrder.get(30)))));
+            Collections.reverse(inOrder);
+            assertEquals(inOrder, keys(large.range(null, null).descending()));
+            try (Snapshot snapshot = large.snapshot();
+                    Snapshot.Cursor<byte[]> all = snapshot.keys()) {
+                Set<String> seen = new HashSet<>();
+                all.forEachRemaining(key -> seen.add(new String(key, ISO_8859_1)));
+                assertEquals(new HashSet<>(inOrder), seen);
+            }
+        }
+        assertEquals(List.of(), another.leaks());
     }
 
     @Test

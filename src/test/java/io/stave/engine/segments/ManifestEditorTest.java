@@ -9,6 +9,7 @@ import io.stave.StoreFailedException;
 import io.stave.StoreFullException;
 import io.stave.StoreIOException;
 import io.stave.engine.common.BackgroundErrorHandler;
+import io.stave.engine.common.ExpiryClock;
 import io.stave.engine.support.GateDirectory;
 import io.stave.engine.support.LogFile;
 import io.stave.engine.support.QuietLog;
@@ -20,6 +21,7 @@ import io.stave.manifest.Manifest;
 import io.stave.manifest.ManifestFile;
 import io.stave.manifest.StoreSecret;
 import java.io.IOException;
+import java.time.InstantSource;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.BeforeEach;
@@ -33,17 +35,21 @@ import org.junit.jupiter.api.extension.ExtendWith;
 @ExtendWith(QuietLog.class)
 class ManifestEditorTest {
 
+    private static final ChangeRetention NOBODY_FOLLOWS =
+            new ChangeRetention(null, ExpiryClock.of(InstantSource.system()), null, 0);
+
     private final SimulatedDirectory directory = new SimulatedDirectory();
     private final BackgroundErrorHandler health = new BackgroundErrorHandler();
     private Manifest installed = Manifest.first(LogFile.STORE, new StoreSecret(1, 2));
-    private ManifestEditor manifestEditor = new ManifestEditor(directory, health, installed, 1, () -> false);
+    private ManifestEditor manifestEditor =
+            new ManifestEditor(directory, health, installed, 1, () -> false, NOBODY_FOLLOWS);
 
     @BeforeEach
     void install() throws IOException {
         installed = new Manifest(
                 LogFile.STORE, new StoreSecret(1, 2), 1, 1000, 2, Manifest.NO_KEYDIR, List.of(), List.of());
         ManifestFile.install(directory, installed);
-        manifestEditor = new ManifestEditor(directory, health, installed, 1, () -> false);
+        manifestEditor = new ManifestEditor(directory, health, installed, 1, () -> false, NOBODY_FOLLOWS);
     }
 
     private Manifest onDisk() throws IOException {
@@ -195,7 +201,7 @@ class ManifestEditorTest {
                 throw new OutOfMemoryError("behind the rename");
             }
         });
-        ManifestEditor stopped = new ManifestEditor(gate, health, installed, 1, () -> false);
+        ManifestEditor stopped = new ManifestEditor(gate, health, installed, 1, () -> false, NOBODY_FOLLOWS);
         Throwable thrown = thrown(() -> stopped.addActive(1, 10));
         assertTrue(thrown instanceof StoreFailedException, () -> "" + thrown);
         assertTrue(thrown.getCause() instanceof OutOfMemoryError, () -> "" + thrown);
@@ -218,7 +224,7 @@ class ManifestEditorTest {
                 Fault.EIO_LATE.on(Fault.Call.RENAME),
                 Fault.EIO.on(Fault.Call.FORCE_NAMES))) {
             BackgroundErrorHandler fresh = new BackgroundErrorHandler();
-            ManifestEditor stopped = new ManifestEditor(directory, fresh, installed, 1, () -> false);
+            ManifestEditor stopped = new ManifestEditor(directory, fresh, installed, 1, () -> false, NOBODY_FOLLOWS);
             directory.failAt(1, fault);
             assertThrows(StoreFailedException.class, () -> stopped.addActive(1, 10), fault::toString);
             assertTrue(fresh.failed(), fault::toString);

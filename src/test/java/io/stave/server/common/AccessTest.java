@@ -12,10 +12,13 @@ import io.stave.service.Namespace;
 import io.stave.service.ServiceException;
 import java.io.IOException;
 import java.io.UncheckedIOException;
+import java.nio.channels.FileChannel;
+import java.nio.channels.OverlappingFileLockException;
 import java.nio.charset.Charset;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.nio.file.attribute.UserPrincipal;
 import java.util.ArrayList;
@@ -70,6 +73,17 @@ class AccessTest {
         server.refresh();
         assertThrows(AccessException.class, () -> server.of(second));
         server.of(first).check(Right.READ, null);
+    }
+
+    /** Another process would write back what it has read before. */
+    @Test
+    void tokensAreChangedByOneProcessAtATime() throws IOException {
+        Access.change(directory.resolve("tokens"), lines -> {
+            try (FileChannel lock = FileChannel.open(directory.resolve("tokens.lock"), StandardOpenOption.WRITE)) {
+                assertThrows(OverlappingFileLockException.class, lock::tryLock);
+            }
+            return lines;
+        });
     }
 
     /** After a power cut, an empty file would let everybody in, and an old one those who were shut out. */

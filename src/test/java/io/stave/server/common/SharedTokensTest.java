@@ -6,14 +6,20 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.stave.Durability;
+import io.stave.StoreHealth;
 import io.stave.cluster.node.NodeDirectory;
-import io.stave.replica.LocalStore;
+import io.stave.replica.local.LocalStore;
 import io.stave.server.common.Grant.Right;
+import io.stave.service.KeyValueService;
 import io.stave.service.ServiceException;
 import java.io.IOException;
+import java.lang.reflect.Proxy;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.Map;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -62,6 +68,71 @@ class SharedTokensTest {
                 assertEquals(2, access.grants().size());
             }
         }
+    }
+
+    /** Does something whenever a method of a service is called, whose answer it may give. */
+    private static KeyValueService beside(KeyValueService service, String called, Supplier<@Nullable Object> step) {
+        return (KeyValueService) Proxy.newProxyInstance(
+                KeyValueService.class.getClassLoader(),
+                new Class<?>[] {KeyValueService.class},
+                (proxy, method, arguments) -> {
+                    Object answer = method.getName().equals(called) ? step.get() : null;
+                    return answer == null ? method.invoke(service, arguments) : answer;
+                });
+    }
+
+    @Test
+    void tokensThatAreMadeAtTheSameTimeAllStay() throws IOException {
+        Path first = node("first");
+        Path second = node("second");
+        String one = new Access(first).create(new Grant("one", Right.READ, null));
+        String other = new Access(second).create(new Grant("other", Right.READ, null));
+        try (LocalStore common = LocalStore.open(directory.resolve("store"), Durability.OS, Map.of())) {
+            SharedTokens ofSecond = new SharedTokens(common, new Access(second), second);
+            KeyValueService slow = beside(common, "execute", () -> {
+                exchange(ofSecond);
+                return null;
+            });
+            exchange(new SharedTokens(slow, new Access(first), first), ofSecond);
+        }
+        for (Path node : List.of(first, second)) {
+            assertEquals("one", new Access(node).of(one).name());
+            assertEquals("other", new Access(node).of(other).name());
+        }
+    }
+
+    /** It is exchanged next. */
+    @Test
+    void aTokenStaysThatIsMadeWhileThoseOfOthersAreWritten() throws Exception {
+        Path first = node("first");
+        Path second = node("second");
+        assertFalse(new Access(first).create(new Grant("one", Right.READ, null)).isEmpty());
+        try (LocalStore common = LocalStore.open(directory.resolve("store"), Durability.OS, Map.of())) {
+            exchange(new SharedTokens(common, new Access(first), first));
+            Access access = new Access(second);
+            Thread exchange = new Thread(new SharedTokens(common, access, second)::exchange);
+            synchronized (Access.class) { // as whoever changes the file does
+                exchange.start();
+                while (exchange.getState() != Thread.State.BLOCKED) {
+                    Thread.onSpinWait();
+                }
+                assertFalse(access.create(new Grant("other", Right.READ, null)).isEmpty());
+            }
+            exchange.join();
+            assertEquals("other", access.grants().get(0).name());
+        }
+    }
+
+    @Test
+    void aNodeThatIsNoMemberYetDoesNotTakeNoTokensForNone() throws IOException {
+        Path data = node("new");
+        Access access = new Access(data);
+        access.setJoining(true);
+        try (LocalStore empty = LocalStore.open(directory.resolve("store"), Durability.OS, Map.of())) {
+            StoreHealth joining = new StoreHealth(true, true, false, true, null, List.of("joining"));
+            exchange(new SharedTokens(beside(empty, "health", () -> joining), access, data));
+        }
+        assertTrue(access.isJoining());
     }
 
     @Test

@@ -56,11 +56,33 @@ class ConsoleTest {
               seen.push($('#detail h2').textContent);
               await press('Edit');
               $('#detail textarea').value = 'two\\nlines';
+              await press('Compare');
+              seen.push((await until(() => $('#detail form pre'))).textContent.replace(/\\s+/g, ' '));
               await press('Save');
-              seen.push((await until(() => $('#detail pre'))).textContent.replace('\\n', '+'));
+              seen.push((await until(() => $('#detail > pre'))).textContent.replace('\\n', '+'));
+
+              await press('‹ All keys');
+              const search = async text => {
+                (await until(() => $('#within').offsetParent && $('#within'))).focus();
+                $('#within').value = text;
+                $('#within').dispatchEvent(new Event('input', {bubbles: true}));
+                return (await until(() => [...document.querySelectorAll('#list p')]
+                  .find(one => one.textContent.endsWith('Searched 1 key.')
+                    && one.textContent.startsWith('None') === text.startsWith('no')))).textContent;
+              };
+              seen.push(await search('none'), await search('A/..'));
+              await press('Follow changes');
+              await until(() => $('#detail').textContent.includes('appears here'));
+              await fetch('kv/other', {method: 'PUT', body: 'value'});
+              seen.push((await until(() => $('.changes li'))).textContent.replace(/^\\S+/, ''), fits());
+              await fetch('kv/other', {method: 'DELETE'});
+              await until(() => $('.changes li').textContent.includes('deleted'));
+              await press('‹ All keys');
+              (await until(() => $('#list li a'))).click();
+              await until(() => $('#detail > pre'));
               await press('Delete');
               await press('Delete it for good?');
-              await until(() => $('#list').textContent.includes('There are no keys here.'));
+              await until(() => $('#list').textContent.includes('None found. Searched 0 keys.'));
               return seen.join(' | ');
             })()
             """;
@@ -170,7 +192,7 @@ class ConsoleTest {
         }
         assumeFalse(visit.err().startsWith("unshare: "), "skipped: " + visit.err());
         assertEquals("""
-                fits | { 'id': [ 12345678901234567890, {} ] } | fits | <b>a/../c | two+lines
+                fits | { 'id': [ 12345678901234567890, {} ] } | fits | <b>a/../c | - { - 'id': [ - 12345678901234567890, - {} - ] - } + two + lines  | two+lines | None found. Searched 1 key. | Searched 1 key. |  put other | fits
                 GET /kv/{key} Get a value, fits
                 """, visit.out(), visit.err());
     }

@@ -82,6 +82,35 @@ class GreedyClientsTest {
         return calls.toString();
     }
 
+    /** A hundred lists over HTTP/2. */
+    private static String lists() {
+        StringBuilder lists = new StringBuilder(PREFACE);
+        for (int stream = 1; stream < 200; stream += 2) {
+            lists.append(frame(
+                    1,
+                    5,
+                    stream,
+                    literal(":method", "GET")
+                            + literal(":scheme", "http")
+                            + literal(":path", "/api/v1/keys?limit=10000")
+                            + literal(":authority", "localhost")
+                            + literal("authorization", "Bearer " + TOKEN)));
+        }
+        return lists.toString();
+    }
+
+    /** So many puts of short keys that a page of a list is full. */
+    private static byte[] manyKeys() {
+        StringBuilder batch = new StringBuilder("[");
+        for (int i = 0; i < 10_000; i++) {
+            batch.append(i == 0 ? "" : ",")
+                    .append("{\"op\":\"put\",\"key\":\"key")
+                    .append(i)
+                    .append("\",\"value\":\"\"}");
+        }
+        return batch.append(']').toString().getBytes(ISO_8859_1);
+    }
+
     private static List<String> requests() {
         String known = "Authorization: Bearer " + TOKEN + "\r\n";
         List<String> requests = new ArrayList<>();
@@ -163,7 +192,8 @@ class GreedyClientsTest {
                 List.of(
                         "GET /kv/a HTTP/1.1\r\nHost: localhost\r\n" + "a:\r\n".repeat(7_900),
                         http1("PUT /kv/half", known + "Transfer-Encoding: chunked\r\n", "1\r\na\r\n".repeat(20_000)),
-                        calls("/stave.v1.Store/Get", TOKEN, "\22\3big")),
+                        calls("/stave.v1.Store/Get", TOKEN, "\22\3big"),
+                        lists()),
                 100);
     }
 
@@ -201,6 +231,7 @@ class GreedyClientsTest {
             });
             reader.start();
             assertEquals(200, ask("PUT", "/kv/big", new byte[MIB]));
+            assertEquals(200, ask("POST", "/api/v1/batch", manyKeys()));
             for (String request : requests) {
                 send(clients, request);
             }
@@ -217,7 +248,7 @@ class GreedyClientsTest {
                 channel.close();
             }
             server.destroy();
-            assertTrue(server.waitFor(20, TimeUnit.SECONDS), log.toString());
+            assertTrue(server.waitFor(60, TimeUnit.SECONDS), log.toString());
             reader.join();
             assertTrue(!log.toString().contains("OutOfMemory"), log.toString());
         } finally {

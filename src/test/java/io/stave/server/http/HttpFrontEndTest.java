@@ -7,6 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.stave.server.redis.RawClient;
 import io.stave.server.run.Server;
 import io.stave.server.run.TestServer;
 import io.stave.service.Namespace;
@@ -145,6 +146,47 @@ class HttpFrontEndTest {
                         + ",\"ttl\":null}\n",
                 text(got));
         assertEquals("application/json", header(got, "Content-Type"));
+    }
+
+    @Test
+    void aHashIsJsonWithItsType() throws IOException {
+        try (RawClient client = new RawClient(server.redisPort())) {
+            assertEquals(":2", client.call("HSET", "hash", "name", "lamp\n\"1\"", "", ""));
+            HttpResponse<byte[]> got = get("/kv/hash");
+            assertEquals("{\"type\":\"hash\",\"fields\":{\"name\":\"lamp\\n\\\"1\\\"\",\"\":\"\"}}\n", text(got));
+            assertEquals("application/vnd.stave.hash+json", header(got, "Content-Type"));
+            HttpResponse<byte[]> head = send("HEAD", "/kv/hash", BodyPublishers.noBody());
+            assertEquals(Integer.toString(got.body().length), header(head, "Content-Length"));
+            assertEquals("{\"type\"", text(get("/kv/hash", "Range", "bytes=0-6")));
+            assertEquals(":1", client.call("HSET", "hash", new byte[] {-1}, "x"));
+            assertEquals(":1", client.call("HSET", "hash", "zero", new byte[1]));
+            String fields =
+                    "\"fields\":{\"name\":\"lamp\\n\\\"1\\\"\",\"\":\"\"},\"fields64\":{\"_w\":\"eA\",\"emVybw\":\"AA\"}";
+            assertEquals(
+                    "{\"key\":\"hash\",\"type\":\"hash\"," + fields + ",\"version\":"
+                            + tag(get("/kv/hash")).replace("\"", "") + ",\"ttl\":null}\n",
+                    text(get("/api/v1/keys/hash")));
+            // As it is stored it can be put again, which 'stave import' does.
+            byte[] stored = {1, 'a', 1, '1', 1, 'b', 0, 1, 'a', 1, '2'};
+            assertEquals(
+                    200,
+                    send("PUT", "/kv/put?type=hash", BodyPublishers.ofByteArray(stored))
+                            .statusCode());
+            assertEquals("[a, 2, b, ]", client.call("HGETALL", "put"));
+            for (byte[] none : new byte[][] {{}, {5, 'a'}, {1, 'a'}, {-1, -1, -1, -1, -1, -1}}) {
+                assertRefused(
+                        400, "INVALID_REQUEST", send("PUT", "/kv/put?type=hash", BodyPublishers.ofByteArray(none)));
+            }
+            assertRefused(400, "INVALID_REQUEST", put("/kv/put?type=list", ""));
+            assertRefused(413, "VALUE_TOO_LONG", put("/kv/put?type=hash", "x".repeat(2 << 20)));
+            String operation =
+                    "[{\"op\":\"put\",\"key\":\"put\",\"type\":\"hash\",\"encoding\":\"base64\",\"value\":\"AWIA\"}]";
+            assertEquals(
+                    200,
+                    send("POST", "/api/v1/batch", BodyPublishers.ofString(operation))
+                            .statusCode());
+            assertEquals("[b, ]", client.call("HGETALL", "put"));
+        }
     }
 
     @Test

@@ -12,7 +12,7 @@ import io.grpc.StatusRuntimeException;
 import io.grpc.stub.StreamObserver;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import io.stave.Durability;
-import io.stave.replica.LocalStore;
+import io.stave.replica.local.LocalStore;
 import io.stave.server.common.Access;
 import io.stave.server.common.Grant;
 import io.stave.server.common.Grant.Right;
@@ -33,6 +33,7 @@ import io.stave.service.KeyValueService.Upload;
 import io.stave.service.Namespace;
 import io.stave.service.ServiceException;
 import io.stave.service.ServiceException.Reason;
+import io.stave.service.Value;
 import io.vertx.core.AbstractVerticle;
 import io.vertx.core.Context;
 import io.vertx.core.Future;
@@ -325,6 +326,24 @@ class HttpTroubleTest {
                     send("GET", "/kv/late", "", "Authorization", "Bearer " + other)
                             .statusCode());
         }
+    }
+
+    /** Two clients would each be told that they have created it. */
+    @Test
+    void theConditionOfALongValueHoldsWhenAllOfItHasCome() throws IOException {
+        int length = Value.CHUNK_LENGTH + 1;
+        try (Socket socket = new Socket(InetAddress.getLoopbackAddress(), port)) {
+            String head = "PUT /kv/lock HTTP/1.1\r\nHost: localhost\r\nConnection: close\r\nContent-Length: " + length
+                    + "\r\nExpect: 100-continue\r\nIf-None-Match: *\r\n\r\n";
+            socket.getOutputStream().write(head.getBytes(UTF_8));
+            String go = "HTTP/1.1 100 Continue\r\n\r\n";
+            assertEquals(go, new String(socket.getInputStream().readNBytes(go.length()), UTF_8));
+            assertEquals(200, send("PUT", "/kv/lock", "other").statusCode());
+            socket.getOutputStream().write("x".repeat(length).getBytes(UTF_8));
+            String answer = new String(socket.getInputStream().readAllBytes(), UTF_8);
+            assertTrue(answer.startsWith("HTTP/1.1 412"), answer);
+        }
+        assertEquals("other", send("GET", "/kv/lock", "").body());
     }
 
     private static void assertRefused(Code status, GrpcClient caller, GetRequest request) {

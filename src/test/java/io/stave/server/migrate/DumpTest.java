@@ -6,7 +6,9 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.stave.service.Hash;
 import java.io.ByteArrayInputStream;
+import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.SequenceInputStream;
@@ -37,8 +39,26 @@ class DumpTest {
         }
 
         @Override
+        public void hash(long database, byte[] key, long expiry, HashFields fields) {
+            String obstacle = fields.obstacle();
+            kinds.merge(obstacle != null ? obstacle : fields.isEmpty() ? "empty hash" : "hash", 1, Integer::sum);
+            StringBuilder all = new StringBuilder();
+            for (Hash.Cursor each = fields.hash().fields(); each.next(); ) {
+                all.append(new String(each.name(), StandardCharsets.ISO_8859_1)).append('=');
+                all.append(new String(each.value(), StandardCharsets.ISO_8859_1))
+                        .append(' ');
+            }
+            strings.put(database + "/" + new String(key, StandardCharsets.ISO_8859_1), all.toString());
+        }
+
+        @Override
         public void leftOut(String kind, long database, byte[] key) {
             kinds.merge(kind, 1, Integer::sum);
+        }
+
+        @Override
+        public void library(String name) {
+            kinds.merge("library " + name, 1, Integer::sum);
         }
     }
 
@@ -64,12 +84,16 @@ class DumpTest {
         byte[] dump = DumpWriter.everything();
         Found found = read(dump, dump.length);
         assertEquals(
-                "{expiring=1, of type ABCDEFGHI=1, of type hash=4, of type list=4, of type set=3, of type stream=3,"
+                "{expiring=1, hash=4, library functions=1, of type ABCDEFGHI=1, of type list=4, of type set=3, of type stream=3,"
                         + " of type zset=4, string=13}",
                 found.kinds.toString());
         for (String number : List.of("8", "-128", "32767", "-2", "2147483647", "-1", "7")) {
             assertEquals(number, found.strings.get("0/" + number));
         }
+        for (String form : List.of("zipmap", "ziplist", "listpack")) {
+            assertEquals("a=1 ", found.strings.get("0/" + form));
+        }
+        assertEquals("a=b ", found.strings.get("0/hash"));
         assertEquals("aaaaaaaaaaabcbcbcb", found.strings.get("0/packed"));
         assertEquals("", found.strings.get("0/empty"));
         assertEquals("l".repeat(20_000), found.strings.get("0/long"));
@@ -92,17 +116,6 @@ class DumpTest {
                                 2,
                                 "a",
                                 "b", // a template with two fields
-                                24,
-                                "hash",
-                                zeros(8),
-                                1,
-                                0,
-                                "a",
-                                "1",
-                                25,
-                                "hash",
-                                zeros(8),
-                                "listpack",
                                 30,
                                 "hash",
                                 "listpack",
@@ -131,9 +144,90 @@ class DumpTest {
                                 "key",
                                 "value")),
                 0);
-        assertEquals("{of type hash=4, of type stream=2, string=1}", redis.kinds.toString());
-        Found valkey = read(dump("VALKEY080", join(22, "hash", 1, "a", "1", zeros(8), 0, "key", "value")), 0);
-        assertEquals("{of type hash=1, string=1}", valkey.kinds.toString());
+        assertEquals(
+                "{of type hash with a template, which only a running Redis tells=2, of type stream=2, string=1}",
+                redis.kinds.toString());
+    }
+
+    /** A field that has expired is gone; a hash with others that will is left out, for they would stay for ever. */
+    @Test
+    void fieldsThatExpireDoNotStayForEver() throws IOException {
+        Object[] never = {0xff, 0xff, 0xff, 0xff, 0xff, 0xff, 0xff, 0xff};
+        Object[] in2100 = {0, 0, 0x5f, 0xd9, 0xbb, 3, 0, 0};
+        String until = "\5\0\0\0\3\0\201a\2\1\1";
+        Found redis = read(
+                dump(
+                        "REDIS0012",
+                        join(24, "stays", zeros(8), 1, 0, "a", "1", 25, "packed", zeros(8), until + "\0\1\377"),
+                        join(24, "partly gone", 5, zeros(7), 2, 1, "a", "1", 0, "b", "2"),
+                        join(24, "expiring", in2100, 2, 1, "a", "1", 0, "b", "2"),
+                        join(25, "gone", zeros(8), until + "\5\1\377")),
+                0);
+        assertEquals("{empty hash=1, hash=3, of type hash with fields that expire=1}", redis.kinds.toString());
+        assertEquals("a=1 ", redis.strings.get("0/packed"));
+        assertEquals("b=2 ", redis.strings.get("0/partly gone"));
+        Found valkey = read(
+                dump("VALKEY080", join(22, "a", 1, "a", "1", never, 22, "b", 1, "a", "1", in2100, 0, "key", "value")),
+                0);
+        assertEquals("{hash=1, of type hash with fields that expire=1, string=1}", valkey.kinds.toString());
+    }
+
+    @Test
+    void aHashThatIsTooLongTakesNoMemory() throws IOException {
+        Object[] field = {"x", "v".repeat(1 << 20)};
+        Found found = read(dump("REDIS0009", 4, "long", 3, field, field, field, 4, "short", 1, "a", "1"), 0);
+        assertEquals("{hash=1, of type hash with more than 1 MiB=1}", found.kinds.toString());
+        assertEquals("", found.strings.get("0/long"));
+    }
+
+    private static String unpacked(List<byte[]> strings) {
+        return strings.stream()
+                .map(text -> text.length > 20 ? text.length + " bytes" : new String(text, StandardCharsets.ISO_8859_1))
+                .toList()
+                .toString();
+    }
+
+    private static byte[] bytes(Object... parts) {
+        ByteArrayOutputStream bytes = new ByteArrayOutputStream();
+        for (Object part : parts) {
+            if (part instanceof Object[] more) {
+                bytes.writeBytes(bytes(more));
+            } else if (part instanceof String text) {
+                bytes.writeBytes(text.getBytes(StandardCharsets.ISO_8859_1));
+            } else {
+                bytes.write((int) part);
+            }
+        }
+        return bytes.toByteArray();
+    }
+
+    /** Each kind of entry, as the sources of Redis describe them. */
+    @Test
+    void packedStringsAndNumbers() {
+        Object[] entries = {
+            join(0, 0x41, 0x2c, "x".repeat(300)),
+            join(0xfe, zeros(4), 0x80, 0, 0, 0x40, 0, "x".repeat(16_384)),
+            join(0, 0xc0, 0, 0x80, 0, 0xd0, 0xff, 0xff, 0xff, 0x7f, 0, 0xe0, zeros(7), 0x80),
+            join(0, 0xf0, 0xff, 0xff, 0xff, 0, 0xfe, 0x80, 0, 0xf1, 0, 0xfd)
+        };
+        assertEquals(
+                "[300 bytes, 16384 bytes, -32768, 2147483647, -9223372036854775808, -1, -128, 0, 12]",
+                unpacked(PackedStrings.ofZiplist(bytes(zeros(10), entries, 0xff))));
+        Object[] newer = {
+            join(0, 1, 0x7f, 1, 0x82, "ab", 3),
+            join(0xdf, 0xff, 2, 0xcf, 0xff, 2), // -1 and the greatest of 13 bits
+            join(0xe1, 0x2c, "x".repeat(300), zeros(2)),
+            // 16,378 bytes are the first whose length takes three
+            join(0xf0, 0xfa, 0x3f, 0, 0, "x".repeat(16_378), zeros(3)),
+            join(0xf1, 0, 0x80, 3, 0xf2, 0xff, 0xff, 0xff, 4, 0xf3, 0, 0, 0, 0x80, 5, 0xf4, zeros(7), 0x80, 9)
+        };
+        assertEquals(
+                "[0, 127, ab, -1, 4095, 300 bytes, 16378 bytes, -32768, -1, -2147483648, -9223372036854775808]",
+                unpacked(PackedStrings.ofListpack(bytes(zeros(6), newer, 0xff))));
+        assertEquals(
+                "[a, bc, 300 bytes, ]",
+                unpacked(PackedStrings.ofZipmap(
+                        bytes(2, 1, "a", 2, 1, "bc?", 0xfe, 0x2c, 1, 0, 0, "x".repeat(300), 0, 0, 0xff))));
     }
 
     @Test

@@ -7,6 +7,11 @@ import java.util.Arrays;
 /** Writes dumps as Redis does: numbers are bytes, and texts are strings with their length before them. */
 final class DumpWriter {
 
+    // The field a with the value 1, as Redis has packed it in different versions.
+    static final String ZIPMAP = "\1\1a\1\0001\377";
+    static final String ZIPLIST = "\20\0\0\0\15\0\0\0\2\0\0\1a\3\362\377";
+    static final String LISTPACK = "\14\0\0\0\2\0\201a\2\1\1\377";
+
     private final ByteArrayOutputStream out = new ByteArrayOutputStream();
 
     DumpWriter(String magic) {
@@ -94,7 +99,7 @@ final class DumpWriter {
                 .add(2, "set", 2, "a", "b", 11, "set", "intset", 20, "set", "listpack")
                 .add(3, "zset", 4, "a", 3, 49, 46, 53, "b", 253, "c", 254, "d", 255)
                 .add(5, "zset", 1, "a", zeros(8), 12, "zset", "ziplist", 17, "zset", "listpack")
-                .add(4, "hash", 1, "a", "b", 9, "hash", "zipmap", 13, "hash", "ziplist", 16, "hash", "listpack");
+                .add(4, "hash", 1, "a", "b", 9, "zipmap", ZIPMAP, 13, "ziplist", ZIPLIST, 16, "listpack", LISTPACK);
         Object[] pending = {1, zeros(24), 1};
         dump.add(15, "stream", 1, zeros(1), "listpack", 1, 2, 3, 1, "group", 1, 2, pending)
                 .add(1, "consumer", zeros(8), 1, zeros(16));

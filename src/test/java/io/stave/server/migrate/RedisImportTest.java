@@ -17,11 +17,16 @@ import io.stave.server.common.Grant.Right;
 import io.stave.server.run.Server;
 import io.stave.server.run.TestServer;
 import io.stave.service.Namespace;
+import java.io.BufferedReader;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.InputStream;
+import java.io.InputStreamReader;
 import java.io.PrintStream;
+import java.io.UncheckedIOException;
+import java.net.InetAddress;
 import java.net.ServerSocket;
+import java.net.Socket;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -30,6 +35,7 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import java.util.Random;
+import java.util.concurrent.CompletableFuture;
 import javax.net.ssl.SSLSocketFactory;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
@@ -113,7 +119,7 @@ class RedisImportTest {
             for (int time = 0; time < 2; time++) {
                 Run run = run(redis(old), to(server));
                 assertEquals(0, run.code, run.out);
-                assertTrue(run.out.contains("imported 3,006 strings"), run.out);
+                assertTrue(run.out.contains("imported 3,006 keys"), run.out);
             }
             assertEquals(3_007, to.dbSize());
             assertEquals("value-7", to.get("key-7"));
@@ -130,6 +136,31 @@ class RedisImportTest {
             from.flushAll();
             assertEquals(1, run("--delete", redis(old), to(server)).code);
             assertEquals(3_006, to.dbSize());
+        }
+    }
+
+    @Test
+    void hashesComeFromARunningRedisWithTheirExpiry() throws IOException {
+        try (Server old = start("old");
+                Server server = start("new");
+                Jedis from = client(old);
+                Jedis to = client(server)) {
+            for (int i = 0; i < 1_000; i++) {
+                from.hset("user:" + i, Map.of("name", "name" + i, "", "x"));
+            }
+            byte[] key = {0, -1};
+            from.hset(key, random(100), random(3 << 18)); // too long for a batch
+            from.expire("user:7", 900);
+            to.hset("user:8", "old", "gone");
+            Run run = run(redis(old), to(server));
+            assertEquals(0, run.code, run.out);
+            assertTrue(run.out.contains("imported 1,001 keys"), run.out);
+            assertEquals(Map.of("name", "name8", "", "x"), to.hgetAll("user:8"));
+            assertArrayEquals(random(3 << 18), to.hget(key, random(100)));
+            assertEquals(900, to.ttl("user:7"), 100);
+            assertEquals(-1, to.ttl("user:8"));
+            to.hset("own", "a", "1");
+            assertTrue(run("--delete", redis(old), to(server)).out.contains("deleted 1 key that"));
         }
     }
 
@@ -194,13 +225,15 @@ class RedisImportTest {
             Run whole = run(dump.toString(), to(server));
             assertEquals(1, whole.code);
             assertTrue(whole.out.contains("left out 3 keys of type stream, such as '"), whole.out);
+            assertTrue(whole.out.contains("left out 1 library of functions, such as 'functions'"), whole.out);
             assertTrue(
                     whole.out
                             .strip()
-                            .endsWith(
-                                    "imported 13 strings, and left out 19 keys that Stave cannot hold; 1 had expired"),
+                            .endsWith("imported 17 keys, and left out 15 keys and 1 library of functions that Stave"
+                                    + " cannot hold; 1 had expired"),
                     whole.out);
-            assertEquals(12, to.dbSize());
+            assertEquals(16, to.dbSize());
+            assertEquals(Map.of("a", "1"), to.hgetAll("listpack"));
             Files.write(dump, Arrays.copyOf(everything, everything.length - 99));
             Run cut = run(dump.toString(), to(server));
             assertEquals(3, cut.code);
@@ -232,14 +265,14 @@ class RedisImportTest {
                 to.flushAll();
                 Run run = run(source, to(server));
                 assertEquals(1, run.code, run.out);
-                assertTrue(run.out.contains("left out 1 key of type hash, such as 'hash' in database 0"), run.out);
                 assertTrue(run.out.contains("left out 1 key of type list, such as 'list' in database 5"), run.out);
-                assertTrue(run.out.contains("imported 4 strings"), run.out);
+                assertTrue(run.out.contains("imported 5 keys"), run.out);
                 to.select(5);
                 assertEquals("other", to.get("text"));
                 to.select(0);
                 assertEquals("planet ".repeat(1_000), to.get("text"));
                 assertEquals("-12345", to.get("number"));
+                assertEquals("value", to.hget("hash", "field"));
                 assertEquals(1_000, to.ttl("expiring"), 100);
             }
             Run stranger = run("redis://127.0.0.1:" + port, to(server));
@@ -274,7 +307,7 @@ class RedisImportTest {
             from.aclSetUser("reader", "+select");
             assertTrue(run("redis://reader:x@127.0.0.1:" + redis.port, to(server))
                     .out
-                    .contains("imported 2 strings"));
+                    .contains("imported 2 keys"));
         } finally {
             redis.process.destroyForcibly().waitFor();
         }
@@ -298,6 +331,38 @@ class RedisImportTest {
         }
     }
 
+    /** Answers as a server of a Redis Cluster, which says of most keys that another one has them. */
+    private static void answerAsPart(ServerSocket server) {
+        try (Socket client = server.accept();
+                BufferedReader words = new BufferedReader(
+                        new InputStreamReader(client.getInputStream(), StandardCharsets.ISO_8859_1))) {
+            for (String word = words.readLine(); word != null; word = words.readLine()) {
+                String answer =
+                        switch (word) {
+                            case "SCAN" -> "*2\r\n$1\r\n0\r\n*0\r\n";
+                            case "INFO" -> "$18\r\nredis_mode:cluster\r\n";
+                            case "READONLY" -> "+OK\r\n";
+                            case "STRLEN" -> "-MOVED 1 another\r\n";
+                            default -> "";
+                        };
+                client.getOutputStream().write(answer.getBytes(StandardCharsets.ISO_8859_1));
+            }
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+    }
+
+    @Test
+    void whatTheOthersOfARedisClusterHaveIsNotDeleted() throws IOException {
+        try (Server server = start("new");
+                ServerSocket part = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
+            CompletableFuture<Void> answers = CompletableFuture.runAsync(() -> answerAsPart(part));
+            Run run = run("--delete", "redis://127.0.0.1:" + part.getLocalPort(), to(server));
+            assertTrue(run.code == 2 && run.out.contains("the other servers of the cluster"), run.out);
+            answers.join();
+        }
+    }
+
     /** The server takes the writes of a batch one by one, and may refuse in the middle. */
     @Test
     void anImportThatIsRefusedDoesNotSayThatNothingWasImported() throws IOException {
@@ -312,7 +377,7 @@ class RedisImportTest {
                 Jedis to = client(server)) {
             Run run = run(file.toString(), to(server));
             assertTrue(to.dbSize() > 0, run.out);
-            assertTrue(run.code == 1 && run.out.contains("up to 100 strings were imported before that"), run.out);
+            assertTrue(run.code == 1 && run.out.contains("up to 100 keys were imported before that"), run.out);
         }
     }
 
@@ -404,7 +469,7 @@ class RedisImportTest {
         Address address = new Address(false, null, null, "127.0.0.1", port, "");
         ServerClient server = new ServerClient(address, null, (SSLSocketFactory) SSLSocketFactory.getDefault());
         IOException failure = assertThrows(
-                IOException.class, () -> server.put(0, new byte[] {1}, null, 0, InputStream.nullInputStream()));
+                IOException.class, () -> server.put(0, new byte[] {1}, null, null, 0, InputStream.nullInputStream()));
         assertTrue(failure.getMessage().startsWith("no Stave server answers at " + address), failure.getMessage());
         CommandException atTheStart = assertThrows(CommandException.class, server::check);
         assertTrue(atTheStart.getMessage().startsWith(failure.getMessage() + ": start"), atTheStart.getMessage());

@@ -14,7 +14,7 @@ import java.util.StringJoiner;
 
 /**
  * Speaks the protocol of Redis with nothing in between. Replies are text: {@code +OK}, {@code -ERR …}, {@code :1},
- * {@code nil}, {@code [a, b]}, {@code {a=1}}; strings are as they are.
+ * {@code nil}, {@code [a, b]}, {@code {a=1}}, {@code >[message, a, b]}; strings are as they are.
  */
 public final class RawClient implements AutoCloseable {
 
@@ -92,11 +92,13 @@ public final class RawClient implements AutoCloseable {
         return line.toString(StandardCharsets.ISO_8859_1);
     }
 
-    String read() throws IOException {
+    /** The next reply. */
+    public String read() throws IOException {
         String line = line();
         return switch (line.charAt(0)) {
             case '$', '=' -> bulk(Integer.parseInt(line.substring(1)));
             case '*', '~' -> array(Integer.parseInt(line.substring(1)));
+            case '>' -> ">" + array(Integer.parseInt(line.substring(1)));
             case '%' -> map(Integer.parseInt(line.substring(1)));
             case '_' -> "nil3";
             default -> line;

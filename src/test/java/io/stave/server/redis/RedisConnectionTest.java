@@ -6,7 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import io.stave.Durability;
-import io.stave.replica.LocalStore;
+import io.stave.replica.local.LocalStore;
 import io.stave.server.common.Access;
 import io.stave.server.common.Grant;
 import io.stave.server.common.Grant.Right;
@@ -450,6 +450,7 @@ class RedisConnectionTest {
     void whatAClosedConnectionWantedToReadIsNotRead(@TempDir Path directory) throws Exception {
         CompletableFuture<Void> first = new CompletableFuture<>();
         Semaphore asked = new Semaphore(0);
+        Semaphore written = new Semaphore(0);
         AtomicInteger reads = new AtomicInteger();
         Vertx vertx = Vertx.vertx();
         try (LocalStore store = LocalStore.open(directory.resolve("store"), Durability.OS, Map.of())) {
@@ -457,8 +458,11 @@ class RedisConnectionTest {
                     KeyValueService.class.getClassLoader(),
                     new Class<?>[] {KeyValueService.class},
                     (proxy, method, arguments) -> {
-                        if (!(arguments != null && arguments[0] instanceof Transaction transaction)
-                                || !(transaction.commands().get(0) instanceof Command.Get)) {
+                        if (!(arguments != null && arguments[0] instanceof Transaction transaction)) {
+                            return method.invoke(store, arguments);
+                        }
+                        if (!(transaction.commands().get(0) instanceof Command.Get)) {
+                            written.release();
                             return method.invoke(store, arguments);
                         }
                         if (reads.incrementAndGet() == 1) { // all together, and then one by one
@@ -473,14 +477,16 @@ class RedisConnectionTest {
             try (RawClient other = new RawClient(alone.port)) {
                 try (Socket client = new Socket("127.0.0.1", alone.port)) {
                     client.getOutputStream()
-                            .write("MGET a b\r\nMGET a b\r\nMGET a b\r\n".getBytes(StandardCharsets.US_ASCII));
+                            .write("MGET a b\r\nMGET a b\r\nMGET a b\r\nSET b 1\r\n"
+                                    .getBytes(StandardCharsets.US_ASCII));
                     asked.acquire();
                     client.setSoLinger(true, 0); // or he might still want the replies
                 }
-                while (other.call("CLIENT", "LIST").contains("cmd=mget")) {
+                while (other.call("CLIENT", "LIST").contains("cmd=set")) {
                     Thread.onSpinWait();
                 }
                 first.complete(null);
+                assertTrue(written.tryAcquire(1, TimeUnit.MINUTES), "but what he has written counts");
                 assertEquals("+OK", other.call("SET", "a", "1"));
                 assertEquals(2, reads.get());
             }

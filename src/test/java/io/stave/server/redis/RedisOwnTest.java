@@ -6,6 +6,8 @@ import io.stave.server.run.Server;
 import io.stave.server.run.TestServer;
 import java.io.IOException;
 import java.io.InputStream;
+import java.net.InetAddress;
+import java.net.ServerSocket;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -26,11 +28,31 @@ class RedisOwnTest {
 
     private static final String FAILURES = "The following tests failed";
 
-    private static final List<String> UNITS =
-            List.of("type/string", "type/incr", "expire", "keyspace", "scan", "multi", "protocol", "quit");
+    private static final List<String> UNITS = List.of(
+            "type/string",
+            "type/incr",
+            "type/hash",
+            "expire",
+            "keyspace",
+            "scan",
+            "multi",
+            "protocol",
+            "quit",
+            "scripting-eval",
+            "pubsub",
+            "pubsubshard-one");
 
     private static final String TAGS = "-slow -needs:debug -needs:repl -needs:save -needs:reset "
             + "-needs:config-maxmemory -needs:config-resetstat -needs:pfdebug";
+
+    /** The tests talk to each other through a port that is so far before the one that they are given. */
+    private static final int BEFORE_BASE = 32;
+
+    private static int freePort() throws IOException {
+        try (ServerSocket socket = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
+            return socket.getLocalPort();
+        }
+    }
 
     @Test
     void redisOwnTestsPass(@TempDir Path directory) throws IOException, InterruptedException {
@@ -41,6 +63,16 @@ class RedisOwnTest {
                 Files.createSymbolicLink(link, installed(program));
             }
         }
+        // The tests of scripts try each as a function, too, and there are no functions.
+        Path scripting = sources.resolve("tests/unit/scripting.tcl");
+        Files.writeString(
+                scripting.resolveSibling("scripting-eval.tcl"),
+                Files.readString(scripting).replace("foreach is_eval {0 1}", "foreach is_eval {1}"));
+        // Those of channels in shards start a server for no reason, and at the end two that replicate each other.
+        String sharded = Files.readString(sources.resolve("tests/unit/pubsubshard.tcl"));
+        Files.writeString(
+                sources.resolve("tests/unit/pubsubshard-one.tcl"),
+                sharded.substring(0, sharded.indexOf("start_server", 1)).replace(" external:skip", ""));
         Path skipped = directory.resolve(SKIPPED);
         try (InputStream list = RedisOwnTest.class.getResourceAsStream(SKIPPED)) {
             String lines = new String(list.readAllBytes(), StandardCharsets.UTF_8);
@@ -52,6 +84,7 @@ class RedisOwnTest {
             command.add(Integer.toString(server.redisPort()));
             command.addAll(List.of("--ignore-encoding", "--ignore-digest", "--durable", "--tags", TAGS));
             command.addAll(List.of("--skipfile", skipped.toString()));
+            command.addAll(List.of("--baseport", Integer.toString(freePort() + BEFORE_BASE)));
             UNITS.forEach(unit -> command.addAll(List.of("--single", "unit/" + unit)));
             Process tests = new ProcessBuilder(command)
                     .directory(sources.toFile())

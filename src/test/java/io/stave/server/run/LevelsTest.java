@@ -3,7 +3,7 @@ package io.stave.server.run;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.stave.Durability;
-import io.stave.replica.LocalStore;
+import io.stave.replica.local.LocalStore;
 import io.stave.server.common.Access;
 import io.stave.service.KeyValueService;
 import io.stave.service.KeyValueService.Consistency;

@@ -10,7 +10,7 @@ import io.stave.Options;
 import io.stave.Stave;
 import io.stave.engine.Engine;
 import io.stave.io.SimulatedDirectory;
-import io.stave.replica.LocalStore;
+import io.stave.replica.local.LocalStore;
 import io.stave.server.common.Access;
 import io.stave.server.common.Memory;
 import io.stave.service.Command.Put;

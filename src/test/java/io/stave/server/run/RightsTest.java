@@ -1,15 +1,17 @@
 package io.stave.server.run;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.stave.Durability;
-import io.stave.replica.LocalStore;
+import io.stave.replica.local.LocalStore;
 import io.stave.server.common.Access;
 import io.stave.server.common.Grant;
 import io.stave.server.common.Grant.Right;
 import io.stave.service.Namespace;
 import java.io.IOException;
+import java.net.http.HttpResponse;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
@@ -130,6 +132,14 @@ class RightsTest {
         assertEquals(200, http(reader, "GET", "/kv/a", ""));
     }
 
+    /** Requests that were slow are told with the address of who has sent them. */
+    @Test
+    void whoMayReadDoesNotLearnWhoTheOthersAre() {
+        HttpResponse<String> figures = server.http("GET", "/api/v1/live", "", "Authorization", "Bearer " + reader);
+        assertEquals(200, figures.statusCode());
+        assertFalse(figures.body().contains("slow_requests"), figures.body());
+    }
+
     @Test
     void whoMayWriteDeletesNoNamespaceAndLooksAtNoOthers() throws IOException {
         for (String command : List.of("FLUSHDB", "FLUSHALL", "CLIENT LIST")) {
@@ -155,9 +165,17 @@ class RightsTest {
         }
         assertEquals(403, http(shop, "GET", "/kv/a", ""));
         assertEquals(403, http(shop, "GET", "/api/v1/keys", ""));
-        assertEquals(403, http(shop, "GET", "/api/v1/status", ""));
+        for (String figures : List.of("/api/v1/status", "/api/v1/live", "/metrics")) {
+            assertEquals(403, http(shop, "GET", figures, ""), figures);
+        }
         assertEquals(403, http(shop, "POST", "/api/v1/checkpoint", ""));
         assertEquals(200, http(shop, "GET", "/api/v1/keys?namespace=shop", ""));
+    }
+
+    /** Programs share connections, and reset them in between. */
+    @Test
+    void whoResetsAConnectionIsAStranger() throws IOException {
+        assertTrue(redis(writer, "RESET", "GET a").startsWith("-NOAUTH "));
     }
 
     @Test
@@ -167,6 +185,10 @@ class RightsTest {
                 String reply = server.redis(command).get(0);
                 assertTrue(reply.startsWith("-NOAUTH "), command + ": " + reply);
             }
+        }
+        for (String path :
+                List.of("/kv/a", "/api/v1/keys", "/api/v1/namespaces", "/api/v1/status", "/api/v1/live", "/metrics")) {
+            assertEquals(401, server.http("GET", path, "").statusCode(), path);
         }
     }
 }

@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.vertx.core.buffer.Buffer;
 import io.vertx.core.net.PemKeyCertOptions;
 import java.io.IOException;
 import java.io.InputStream;
@@ -67,6 +68,16 @@ class TlsTest {
         assertTrue(refusal.getMessage().contains("the key belongs to another certificate"), refusal.getMessage());
     }
 
+    /** Else the first client would wait until Java has loaded what the rest takes. */
+    @Test
+    void handshakeBeforeTheFirstClientComesToItsEnd() throws Exception {
+        use("first", 1_000);
+        PemKeyCertOptions pair = new PemKeyCertOptions()
+                .addCertValue(Buffer.buffer(Files.readAllBytes(certificate)))
+                .addKeyValue(Buffer.buffer(Files.readAllBytes(key)));
+        assertTrue(Handshake.run(pair, (X509Certificate) read("first.pem")));
+    }
+
     @Test
     void aNewCertificateIsServedWithoutARestart() throws Exception {
         use("first", 1_000);
@@ -123,13 +134,13 @@ class TlsTest {
         return TestServer.in(directory.resolve("data")).tls(chain, key).settings();
     }
 
-    private static Certificate read(String resource) throws IOException, GeneralSecurityException {
+    static Certificate read(String resource) throws IOException, GeneralSecurityException {
         try (InputStream in = TlsTest.class.getResourceAsStream(resource)) {
             return CertificateFactory.getInstance("X.509").generateCertificate(in);
         }
     }
 
-    private static SSLContext trusting(Certificate... certificates) throws IOException, GeneralSecurityException {
+    static SSLContext trusting(Certificate... certificates) throws IOException, GeneralSecurityException {
         KeyStore store = KeyStore.getInstance(KeyStore.getDefaultType());
         store.load(null, null);
         for (Certificate one : certificates) {

@@ -21,7 +21,8 @@ public final class AnswerJson {
 
     private AnswerJson() {}
 
-    static byte[] write(Fields fields) {
+    /** Returns an object with these fields, and a line end. */
+    public static byte[] write(Fields fields) {
         ByteArrayOutputStream bytes = new ByteArrayOutputStream(USUAL_LENGTH);
         try (JsonGenerator json = Json.FACTORY.createGenerator(bytes)) {
             json.writeStartObject();

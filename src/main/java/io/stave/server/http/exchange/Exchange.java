@@ -18,7 +18,6 @@ import io.vertx.core.internal.buffer.BufferInternal;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CompletionException;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
@@ -198,17 +197,16 @@ public final class Exchange {
     }
 
     private static boolean isBusy(@Nullable Throwable failure) {
-        Throwable cause = failure instanceof CompletionException ? failure.getCause() : failure;
-        return cause instanceof ServiceException refusal && refusal.reason() == Reason.BUSY;
+        return failure != null
+                && ServiceException.cause(failure) instanceof ServiceException refusal
+                && refusal.reason() == Reason.BUSY;
     }
 
     private <T extends @Nullable Object> void settle(CompletableFuture<T> result, Consumer<T> next) {
         try {
             next.accept(result.join());
-        } catch (CompletionException e) {
-            fail(e.getCause() == null ? e : e.getCause());
         } catch (RuntimeException | OutOfMemoryError e) {
-            fail(e);
+            fail(ServiceException.cause(e));
         }
     }
 

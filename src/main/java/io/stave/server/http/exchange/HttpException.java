@@ -1,5 +1,6 @@
 package io.stave.server.http.exchange;
 
+import io.stave.ChangesLostException;
 import io.stave.server.common.AccessException;
 import io.stave.service.ServiceException;
 import java.lang.System.Logger;
@@ -49,6 +50,12 @@ public final class HttpException extends RuntimeException {
                                     known.getMessage() + "; send it as 'Authorization: Bearer TOKEN', or as the "
                                             + "password of any user")
                             .with("WWW-Authenticate", "Basic realm=\"stave\", charset=\"UTF-8\", Bearer");
+        }
+        if (failure instanceof ChangesLostException lost) {
+            return new HttpException(
+                    410,
+                    "CHANGES_LOST",
+                    "changes behind this cursor may be missing; ask for a new one without 'after', then read all keys");
         }
         if (failure instanceof OutOfMemoryError) {
             return busy("there is not enough memory for this request now; try again soon");

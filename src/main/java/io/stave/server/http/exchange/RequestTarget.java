@@ -26,10 +26,23 @@ public final class RequestTarget {
     private final String path;
     private final Map<String, String> parameters;
 
-    private RequestTarget(@Nullable String host, String path, Map<String, String> parameters) {
+    /** A parameter that is there more than once, or null. */
+    private final @Nullable String repeated;
+
+    private RequestTarget(@Nullable String host, String path, String query) {
         this.host = host;
         this.path = path.isEmpty() ? "/" : path; // of the server as a whole
-        this.parameters = parameters;
+        Map<String, String> found = new TreeMap<>();
+        String twice = null;
+        for (String part : query.split("&", MOST_PARAMETERS)) {
+            int equals = part.indexOf('=');
+            String name = equals < 0 ? part : part.substring(0, equals);
+            if (!part.isEmpty() && found.put(name, equals < 0 ? "" : part.substring(equals + 1)) != null) {
+                twice = name;
+            }
+        }
+        this.parameters = found;
+        this.repeated = twice;
     }
 
     /** Takes apart what the first line of a request names. */
@@ -44,21 +57,8 @@ public final class RequestTarget {
         }
         int question = rest.indexOf('?');
         return question < 0
-                ? new RequestTarget(host, rest, Map.of())
-                : new RequestTarget(host, rest.substring(0, question), parameters(rest.substring(question + 1)));
-    }
-
-    private static Map<String, String> parameters(String query) {
-        Map<String, String> found = new TreeMap<>();
-        for (String part : query.split("&", MOST_PARAMETERS)) {
-            int equals = part.indexOf('=');
-            if (equals >= 0) {
-                found.put(part.substring(0, equals), part.substring(equals + 1));
-            } else if (!part.isEmpty()) {
-                found.put(part, "");
-            }
-        }
-        return found;
+                ? new RequestTarget(host, rest, "")
+                : new RequestTarget(host, rest.substring(0, question), rest.substring(question + 1));
     }
 
     /** {@return the host that the request is for, which counts for more than its header; null if it names none} */
@@ -72,7 +72,10 @@ public final class RequestTarget {
         return path;
     }
 
-    /** Refuses other parameters than these: a misspelt {@code ttl} must not make a value stay for ever. */
+    /**
+     * Refuses other parameters than these, and any that is there more than once: a {@code ttl} that is misspelt, or
+     * that somebody else has added, must not go unnoticed.
+     */
     public void allow(String... names) {
         if (!parameters.isEmpty()) {
             List<String> allowed = Arrays.asList(names);
@@ -82,6 +85,9 @@ public final class RequestTarget {
                     throw HttpException.invalid("there is no parameter '" + shown + "' here, but "
                             + (names.length == 0 ? "none" : String.join(", ", allowed)));
                 }
+            }
+            if (repeated != null) {
+                throw HttpException.invalid("the parameter '" + repeated + "' is there more than once");
             }
         }
     }

@@ -350,7 +350,7 @@ public final class GrpcCall {
             // UNKNOWN, which clients do not repeat by themselves; else INVALID_ARGUMENT
             case 409 -> refusal.code().equals(Reason.OUTCOME_UNKNOWN.name()) ? 2 : 3;
             case 412 -> 10; // ABORTED, which is for a test-and-set that fails
-            case 416 -> 11; // OUT_OF_RANGE
+            case 410, 416 -> 11; // OUT_OF_RANGE
             case 429, 507 -> 8; // RESOURCE_EXHAUSTED
             case 500 -> refusal.code().equals(Reason.DAMAGED.name()) ? 15 : 13; // DATA_LOSS, INTERNAL
             case 501 -> 12; // UNIMPLEMENTED

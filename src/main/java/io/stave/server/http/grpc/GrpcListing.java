@@ -8,10 +8,13 @@ import io.stave.server.grpc.v1.ListRequest;
 import io.stave.server.grpc.v1.ListResponse;
 import io.stave.server.http.exchange.Exchange;
 import io.stave.server.http.exchange.MemoryQueue;
+import io.stave.server.http.routes.HashJson;
+import io.stave.server.http.routes.PageReader;
 import io.stave.service.KeyValueService.Consistency;
 import io.stave.service.KeyValueService.Item;
 import io.stave.service.KeyValueService.Page;
 import io.stave.service.Namespace;
+import io.stave.service.Value;
 import io.vertx.core.Future;
 import org.jspecify.annotations.Nullable;
 
@@ -20,14 +23,6 @@ final class GrpcListing {
 
     /** So many keys are listed together. */
     private static final int PAGE = 1_000;
-
-    /** The most that such a page takes, as read and as sent: it ends after 3 MiB and one more value. */
-    private static final long PAGE_MEMORY = 10L << 20;
-
-    /** So many keys, or else one with its value, need no more than {@link #FEW_MEMORY}. */
-    private static final int FEW = 16;
-
-    private static final long FEW_MEMORY = 5L << 19;
 
     /** A message of a list ends after so many bytes. */
     private static final int MESSAGE_BYTES = 256 << 10;
@@ -42,7 +37,7 @@ final class GrpcListing {
     private final GrpcStore store;
     private final GrpcCall call;
     private final Exchange exchange;
-    private final MemoryQueue memory;
+    private final PageReader pages;
     private final Namespace namespace;
     private final ListRequest request;
     private final Consistency consistency;
@@ -53,7 +48,7 @@ final class GrpcListing {
         this.store = store;
         this.call = call;
         this.exchange = call.exchange();
-        this.memory = memory;
+        this.pages = new PageReader(memory, GrpcListing::bytes);
         this.namespace = store.admit(call, Right.READ, request.getNamespace());
         this.request = request;
         this.consistency = GrpcMessages.consistency(request.getConsistency());
@@ -64,38 +59,25 @@ final class GrpcListing {
         next(request.hasAfter() ? request.getAfter().toByteArray() : null);
     }
 
-    /** Reads a page, or where there is too little memory for whatever it may have, a short one. */
     private void next(byte @Nullable [] after) {
-        exchange.requirePermission(); // a list may take hours
-        if (exchange.memory().take(PAGE_MEMORY)) {
-            read(after, PAGE, PAGE_MEMORY);
-        } else {
-            memory.await(exchange, FEW_MEMORY, () -> read(after, request.getValues() ? 1 : FEW, FEW_MEMORY));
-        }
-    }
-
-    private void read(byte @Nullable [] after, int limit, long taken) {
         long lag = store.lag(consistency);
         byte[] prefix = request.getPrefix().toByteArray();
-        exchange.then(
-                shared.service()
-                        .list(namespace, prefix, after, (int) Math.min(left, limit), request.getValues(), consistency),
-                page -> {
-                    long bytes = Math.min(
-                            taken,
-                            page.items().stream().mapToLong(GrpcListing::bytes).sum());
-                    exchange.memory()
-                            .give(taken - bytes); // a client that reads no further holds no more than it has to
+        pages.read(
+                exchange,
+                (int) Math.min(left, PAGE),
+                request.getValues(),
+                limit -> shared.service().list(namespace, prefix, after, limit, request.getValues(), consistency),
+                (page, held) -> {
                     left -= page.items().size();
-                    send(page, 0, lag, bytes);
+                    send(page, 0, lag, held);
                 });
     }
 
     private static long bytes(Item item) {
+        Value value = item.value();
         return OVERHEAD
-                + MEMORY_FACTOR
-                        * (item.key().length
-                                + (item.value() == null ? 0 : item.value().bytes().length));
+                + MEMORY_FACTOR * item.key().length
+                + (value == null ? 0 : HashJson.memory(value, MEMORY_FACTOR));
     }
 
     /** Sends a page from one of its keys on, as fast as the client reads. */

@@ -7,6 +7,7 @@ import com.google.protobuf.UnsafeByteOperations;
 import io.stave.server.grpc.v1.Entry;
 import io.stave.server.grpc.v1.PutRequest;
 import io.stave.server.http.exchange.HttpException;
+import io.stave.server.http.routes.HashJson;
 import io.stave.server.http.routes.Preconditions;
 import io.stave.server.http.routes.Representation;
 import io.stave.server.http.routes.ValueWriter;
@@ -109,13 +110,17 @@ final class GrpcMessages {
     }
 
     /** {@return a key with what is known of it, with or without its bytes} */
-    static Entry entry(byte[] key, Value value, boolean bytes) {
+    static Entry entry(byte[] key, Value found, boolean bytes) {
+        Value value = HashJson.shown(found);
         Entry.Builder entry = Entry.newBuilder()
                 .setKey(UnsafeByteOperations.unsafeWrap(key))
                 .setLength(value.length())
                 .setVersion(value.version());
         if (bytes) {
             entry.setValue(UnsafeByteOperations.unsafeWrap(value.bytes()));
+        }
+        if (found.type() == Value.Type.HASH) {
+            entry.setType(HashJson.TYPE);
         }
         Representation representation = Representation.of(value);
         if (representation.type() != null) {

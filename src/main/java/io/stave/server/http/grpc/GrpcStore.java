@@ -21,10 +21,12 @@ import io.stave.server.grpc.v1.OperationResult;
 import io.stave.server.grpc.v1.PutRequest;
 import io.stave.server.grpc.v1.PutResponse;
 import io.stave.server.grpc.v1.UploadRequest;
+import io.stave.server.grpc.v1.WatchRequest;
 import io.stave.server.http.exchange.Exchange;
 import io.stave.server.http.exchange.Guard;
 import io.stave.server.http.exchange.HttpException;
 import io.stave.server.http.exchange.MemoryQueue;
+import io.stave.server.http.routes.HashJson;
 import io.stave.server.http.routes.ManyKeys;
 import io.stave.server.http.routes.Operations;
 import io.stave.server.http.routes.Operations.Kind;
@@ -75,6 +77,7 @@ public final class GrpcStore {
     private final Requests.Kind delete;
     private final Requests.Kind add;
     private final Requests.Kind batch;
+    private final Requests.Kind changes;
     private final Requests.Kind list;
 
     public GrpcStore(
@@ -95,6 +98,7 @@ public final class GrpcStore {
         this.delete = shared.requests().kind("grpc", "delete");
         this.add = shared.requests().kind("grpc", "add");
         this.batch = shared.requests().kind("grpc", "batch");
+        this.changes = shared.requests().kind("grpc", "changes");
         this.list = shared.requests().kind("grpc", "list");
     }
 
@@ -134,6 +138,11 @@ public final class GrpcStore {
                 exchange.countAs(list);
                 call.receive(
                         ListRequest.parser(), request -> new GrpcListing(shared, this, call, memory, request).begin());
+            }
+            case "Watch" -> {
+                exchange.countAs(changes);
+                call.receive(
+                        WatchRequest.parser(), request -> new GrpcWatch(shared, this, call, memory).begin(request));
             }
             default -> throw new HttpException(501, "NOT_FOUND", "there is no method '" + method + "'");
         }
@@ -191,8 +200,11 @@ public final class GrpcStore {
             lag.set(lag(consistency));
             return shared.service().get(key, consistency);
         };
+        // Of a hash even the length takes its JSON.
         ToLongFunction<@Nullable Value> needed =
-                value -> value == null || !wanted.test(value) ? 0 : MEMORY_FACTOR * value.bytes().length;
+                value -> value == null || value.type() == Value.Type.STRING && !wanted.test(value)
+                        ? 0
+                        : HashJson.memory(value, MEMORY_FACTOR);
         finder.find(call.exchange(), read, needed, value -> {
             if (value == null) {
                 shared.requests().read(false);

@@ -10,6 +10,7 @@ import io.stave.server.grpc.v1.PutRequest;
 import io.stave.server.grpc.v1.UploadRequest;
 import io.stave.server.http.exchange.HttpException;
 import io.stave.server.http.routes.ByteRange;
+import io.stave.server.http.routes.HashJson;
 import io.stave.server.http.routes.Representation;
 import io.stave.server.http.routes.ValueReader;
 import io.stave.server.http.routes.ValueWriter;
@@ -45,10 +46,11 @@ final class GrpcStreams {
 
     void download(GrpcCall call, DownloadRequest request) {
         Key key = store.admit(call, Right.READ, request.getNamespace(), request.getKey());
-        store.find(call, key, GrpcMessages.consistency(request.getConsistency()), value -> true, (value, lag) -> {
+        store.find(call, key, GrpcMessages.consistency(request.getConsistency()), value -> true, (found, lag) -> {
+            Value value = HashJson.shown(found);
             ByteRange range = range(request, value.length());
             var unused = call.write(DownloadResponse.newBuilder()
-                    .setEntry(GrpcMessages.entry(key.bytes(), value, false))
+                    .setEntry(GrpcMessages.entry(key.bytes(), found, false))
                     .setLagMillis(lag)
                     .build());
             if (range.length() == 0) {

@@ -9,10 +9,12 @@ import io.stave.server.http.exchange.HttpException;
 import io.stave.server.http.exchange.MemoryQueue;
 import io.stave.server.http.exchange.RequestTarget;
 import io.stave.server.http.routes.Operations.Operation;
+import io.stave.service.ChangedKeys.Query;
 import io.stave.service.Command;
 import io.stave.service.KeyValueService;
 import io.stave.service.KeyValueService.Consistency;
 import io.stave.service.KeyValueService.Item;
+import io.stave.service.KeyValueService.Page;
 import io.stave.service.Namespace;
 import io.stave.service.Result;
 import io.stave.service.Transaction;
@@ -42,11 +44,13 @@ public final class ManyKeys {
 
     private final Shared shared;
     private final MemoryQueue memory;
+    private final PageReader pages;
     private final HotKeys.Listener hotKeys;
 
     public ManyKeys(Shared shared, MemoryQueue memory, HotKeys.Listener hotKeys) {
         this.shared = shared;
         this.memory = memory;
+        this.pages = new PageReader(memory, ManyKeys::bytes);
         this.hotKeys = hotKeys;
     }
 
@@ -56,40 +60,97 @@ public final class ManyKeys {
         byte[] prefix = target.bytes("prefix");
         byte[] cursor = target.base64("cursor");
         ValueReader.tellLag(exchange, shared.service(), consistency);
+        byte[] first = prefix == null ? new byte[0] : prefix;
+        if (!isTrue(target, "changes", false)) {
+            list(exchange, namespace, first, cursor, consistency, null);
+            return;
+        }
+        // Before the first key is read, and at a level that sees all up to there.
         exchange.then(
-                shared.service()
-                        .list(
-                                namespace,
-                                prefix == null ? new byte[0] : prefix,
-                                cursor,
-                                limit(target),
-                                false,
-                                consistency),
-                page -> {
-                    long bytes = page.items().stream()
-                            .mapToLong(item -> KEY + JSON_FACTOR * item.key().length)
-                            .sum();
-                    if (!exchange.memory().take(bytes)) {
-                        throw HttpException.busy("other requests need the memory; ask again soon, or for fewer keys");
-                    }
-                    exchange.json(200, json -> {
-                        json.writeArrayFieldStart("keys");
-                        for (Item item : page.items()) {
-                            json.writeStartObject();
-                            AnswerJson.writeKey(json, item.key());
-                            json.writeEndObject();
-                        }
-                        json.writeEndArray();
-                        if (page.next() != null) {
-                            json.writeStringField(
-                                    "cursor",
-                                    Base64.getUrlEncoder().withoutPadding().encodeToString(page.next()));
-                        }
-                    });
-                });
+                shared.service().changes(new Query(namespace, first, null, 1, 0)),
+                present -> list(exchange, namespace, first, cursor, Consistency.QUORUM, present.cursor()));
     }
 
-    private static int limit(RequestTarget target) {
+    private void list(
+            Exchange exchange,
+            Namespace namespace,
+            byte[] prefix,
+            byte @Nullable [] cursor,
+            Consistency consistency,
+            @Nullable String changes) {
+        boolean values = isTrue(exchange.target(), "values", false);
+        pages.read(
+                exchange,
+                limit(exchange.target()),
+                values,
+                limit -> shared.service().list(namespace, prefix, cursor, limit, values, consistency),
+                (page, held) -> answer(exchange, values ? fitting(page, held) : page, held, changes));
+    }
+
+    private static long bytes(Item item) {
+        Value value = item.value();
+        return KEY
+                + JSON_FACTOR * item.key().length
+                + (value == null ? 0 : KEY + HashJson.memory(value, ValueJson.MEMORY_FACTOR));
+    }
+
+    /**
+     * {@return as much of a page as fits into so many bytes; if the first value does not, the answer has its length}
+     */
+    private static Page fitting(Page page, long most) {
+        long bytes = 0;
+        int count = 0;
+        for (Item item : page.items()) {
+            bytes += bytes(item);
+            if (bytes > most) {
+                break;
+            }
+            count++;
+        }
+        if (count == page.items().size()) {
+            return page;
+        }
+        if (count > 0) {
+            return new Page(
+                    page.items().subList(0, count), page.items().get(count - 1).key());
+        }
+        Item first = page.items().get(0);
+        Value value = first.value();
+        return new Page(
+                List.of(new Item(first.key(), value == null ? null : value.withoutBytes())),
+                page.items().size() == 1 ? page.next() : first.key());
+    }
+
+    private static void answer(Exchange exchange, Page page, long held, @Nullable String changes) {
+        long bytes = page.items().stream().mapToLong(ManyKeys::bytes).sum();
+        if (bytes > held && !exchange.memory().take(bytes - held)) {
+            throw HttpException.busy("other requests need the memory; ask again soon, or for fewer keys");
+        }
+        exchange.json(200, json -> {
+            json.writeArrayFieldStart("keys");
+            for (Item item : page.items()) {
+                json.writeStartObject();
+                AnswerJson.writeKey(json, item.key());
+                Value value = item.value();
+                if (value != null) {
+                    ValueJson.write(json, value);
+                    json.writeNumberField("version", value.version());
+                    ValueJson.writeExpiry(json, value.expiry());
+                }
+                json.writeEndObject();
+            }
+            json.writeEndArray();
+            if (page.next() != null) {
+                json.writeStringField(
+                        "cursor", Base64.getUrlEncoder().withoutPadding().encodeToString(page.next()));
+            }
+            if (changes != null) {
+                json.writeStringField("changes", changes);
+            }
+        });
+    }
+
+    static int limit(RequestTarget target) {
         String limit = target.text("limit");
         if (limit == null) {
             return USUAL_LIMIT;
@@ -140,7 +201,7 @@ public final class ManyKeys {
         batch.takeMemory(exchange);
         batch.operations().forEach(operation -> hotKeys.asked(namespace, operation.key()));
         String name = exchange.header(IDEMPOTENCY_KEY);
-        if (!isAtomic(exchange.target())) {
+        if (!isTrue(exchange.target(), "atomic", true)) {
             if (name != null || !batch.requirements().isEmpty()) {
                 throw HttpException.invalid("with atomic=false there is neither an 'if' nor an Idempotency-Key");
             }
@@ -159,12 +220,12 @@ public final class ManyKeys {
         });
     }
 
-    private static boolean isAtomic(RequestTarget target) {
-        String atomic = target.text("atomic");
-        if (atomic != null && !atomic.equals("true") && !atomic.equals("false")) {
-            throw HttpException.invalid("'atomic' is true or false");
+    static boolean isTrue(RequestTarget target, String name, boolean otherwise) {
+        String text = target.text(name);
+        if (text != null && !text.equals("true") && !text.equals("false")) {
+            throw HttpException.invalid("'" + name + "' is true or false");
         }
-        return !"false".equals(atomic);
+        return text == null ? otherwise : text.equals("true");
     }
 
     /**

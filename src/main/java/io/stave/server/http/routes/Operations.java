@@ -189,6 +189,7 @@ public final class Operations {
         private @Nullable String op;
         private byte @Nullable [] key;
         private @Nullable String value;
+        private @Nullable String type;
         private boolean base64;
         private @Nullable String contentType;
         private @Nullable String contentEncoding;
@@ -211,13 +212,14 @@ public final class Operations {
                     }
                     base64 = true;
                 }
+                case "type" -> type = text;
                 case "content_type" -> contentType = text;
                 case "content_encoding" -> contentEncoding = text;
                 case "ttl" -> ttl = text;
                 case "if" -> condition = condition(text);
                 default ->
                     throw wrong("there is no field '" + name
-                            + "', but op, key, key64, value, encoding, content_type, content_encoding, ttl, if");
+                            + "', but op, key, key64, value, encoding, type, content_type, content_encoding, ttl, if");
             }
         }
 
@@ -240,7 +242,12 @@ public final class Operations {
             if (key == null) {
                 throw wrong("it has no 'key'");
             }
-            if (kind != Kind.PUT && (value != null || contentType != null || contentEncoding != null || ttl != null)) {
+            if (kind != Kind.PUT
+                    && (value != null
+                            || type != null
+                            || contentType != null
+                            || contentEncoding != null
+                            || ttl != null)) {
                 throw wrong("only a put has a value, a content type or encoding, or a ttl");
             }
             Key place = Key.of(namespace, key);
@@ -271,7 +278,10 @@ public final class Operations {
             }
             String kept = Representation.kept(contentType, contentEncoding);
             byte[] bytes = base64 ? RequestTarget.base64("value", value) : value.getBytes(StandardCharsets.UTF_8);
-            return new Command.Put(place, bytes, kept, ValueWriter.expiry(ttl, now), Condition.NONE, false);
+            long expiry = ValueWriter.expiry(ttl, now);
+            return HashJson.isNamed(type)
+                    ? new Command.Put(place, HashJson.parse(bytes), expiry)
+                    : new Command.Put(place, bytes, kept, expiry, Condition.NONE, false);
         }
     }
 

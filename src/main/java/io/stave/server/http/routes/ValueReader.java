@@ -41,9 +41,6 @@ public final class ValueReader {
     /** The collector gives large arrays up to twice the space. */
     private static final long BYTES_FACTOR = 2;
 
-    /** As JSON a value takes a third more, and is copied as it grows. */
-    private static final long JSON_FACTOR = 8;
-
     private final Shared shared;
     private final MemoryQueue memory;
     private final ValueFinder finder;
@@ -64,8 +61,8 @@ public final class ValueReader {
             tellLag(exchange, shared.service(), consistency);
             return shared.service().get(key, consistency);
         };
-        long factor = exchange.isHead() ? 0 : shape == Shape.JSON ? JSON_FACTOR : BYTES_FACTOR;
-        finder.find(exchange, read, value -> value == null ? 0 : factor * value.bytes().length, value -> {
+        long factor = exchange.isHead() ? 0 : shape == Shape.JSON ? ValueJson.MEMORY_FACTOR : BYTES_FACTOR;
+        finder.find(exchange, read, value -> value == null ? 0 : HashJson.memory(value, factor), value -> {
             if (value == null) {
                 shared.requests().read(false);
                 throw new HttpException(404, "KEY_NOT_FOUND", "there is no such key").about(key.bytes());
@@ -86,7 +83,7 @@ public final class ValueReader {
             } else if (shape == Shape.JSON) {
                 sendJson(exchange, key, value);
             } else {
-                sendBytes(exchange, value, shape);
+                sendBytes(exchange, HashJson.shown(value), shape);
             }
         });
     }
@@ -109,24 +106,14 @@ public final class ValueReader {
         }
         exchange.json(200, json -> {
             AnswerJson.writeKey(json, key.bytes());
-            json.writeFieldName("value");
-            json.writeBinary(value.bytes());
-            json.writeStringField("encoding", "base64");
-            Representation representation = Representation.of(value);
-            if (representation.type() != null) {
-                json.writeStringField("content_type", representation.type());
-            }
-            if (representation.encoding() != null) {
-                json.writeStringField("content_encoding", representation.encoding());
-            }
+            ValueJson.write(json, value);
             json.writeNumberField("version", value.version());
             if (value.expiry() == Value.NEVER) {
                 json.writeNullField("ttl");
             } else {
                 json.writeNumberField(
                         "ttl", Math.max(0, (value.expiry() - shared.service().now() + 999) / 1000));
-                json.writeStringField(
-                        "expires", Instant.ofEpochMilli(value.expiry()).toString());
+                ValueJson.writeExpiry(json, value.expiry());
             }
         });
     }

@@ -2,7 +2,7 @@ package io.stave.server.http.routes;
 
 import io.stave.DiskRoom;
 import io.stave.cli.common.Durations;
-import io.stave.replica.LocalStore;
+import io.stave.replica.local.LocalStore;
 import io.stave.server.common.Shared;
 import io.stave.server.http.exchange.AnswerJson;
 import io.stave.server.http.exchange.Body;
@@ -94,6 +94,7 @@ public final class ValueWriter {
         private final Key key;
         private final Consistency consistency;
         private final Condition condition;
+        private final boolean isHash;
         private final @Nullable String contentType;
         private final @Nullable String ttl;
         private final @Nullable String idempotencyKey;
@@ -108,7 +109,8 @@ public final class ValueWriter {
             this.key = key;
             this.consistency = consistency;
             this.condition = Preconditions.ofWrite(exchange);
-            this.contentType = contentType(exchange);
+            this.isHash = HashJson.isNamed(exchange.target().text("type"));
+            this.contentType = isHash ? null : contentType(exchange);
             this.ttl = exchange.target().text("ttl");
             long unused = expiry(ttl, 0);
             this.idempotencyKey = exchange.header(IDEMPOTENCY_KEY);
@@ -131,20 +133,30 @@ public final class ValueWriter {
                     : idempotency(
                             namespace,
                             idempotencyKey,
-                            "PUT",
+                            isHash ? "PUT hash" : "PUT",
                             key.bytes(),
                             bytes(ttl),
                             bytes(contentType),
                             bytes(Preconditions.text(exchange)),
                             bytes);
             Command put = new Command.Put(
-                    key, bytes, contentType, expiry(ttl, shared.service().now()), condition, false);
+                    key,
+                    isHash ? HashJson.parse(bytes).bytes() : bytes,
+                    null,
+                    contentType,
+                    expiry(ttl, shared.service().now()),
+                    condition,
+                    false,
+                    isHash ? Value.Type.HASH : Value.Type.STRING);
             Transaction transaction = new Transaction(List.of(put), List.of(), false, idempotency);
             exchange.ask(() -> shared.service().execute(transaction, consistency), outcome -> answer(outcome.result()));
         }
 
         @Override
         public CompletableFuture<@Nullable Void> piece(byte[] bytes) {
+            if (isHash) {
+                throw new HttpException(413, "VALUE_TOO_LONG", "a hash has at most " + Value.CHUNK_LENGTH + " bytes");
+            }
             if (upload == null) {
                 refuseRepetition();
                 Upload begun = shared.service().upload(key, consistency);
@@ -249,6 +261,16 @@ public final class ValueWriter {
         }
         throw HttpException.invalid("'ttl' is a time in seconds, or like 30s, 5m, 2h or 7d, of at most "
                 + LONGEST_TTL.toDays() + " days, not '" + ttl + "'");
+    }
+
+    /** Reads a time in seconds, or like 30s. */
+    static Duration duration(String name, String text) {
+        try {
+            boolean seconds = text.length() <= MOST_DIGITS && text.chars().allMatch(c -> c >= '0' && c <= '9');
+            return seconds ? Duration.ofSeconds(Long.parseLong(text)) : Durations.parse(text);
+        } catch (IllegalArgumentException e) {
+            throw HttpException.invalid("'" + name + "' is a time in seconds, or like 30s or 1m, not '" + text + "'");
+        }
     }
 
     public static boolean isTtl(Duration life) {

@@ -44,7 +44,7 @@ final class ConnectionCommands {
                 Group.CONNECTION,
                 Keys.NONE,
                 (client, words) -> client.reply((nothing, out) -> {
-                    long millis = client.service().now();
+                    long millis = client.now();
                     out.array(2);
                     out.bulk(Long.toString(millis / 1_000));
                     out.bulk(Long.toString(millis % 1_000 * 1_000));
@@ -58,7 +58,7 @@ final class ConnectionCommands {
         readAt(verbs, "READONLY", Consistency.ONE);
         readAt(verbs, "READWRITE", Consistency.QUORUM);
         verbs.add("WAIT", 3, Group.CONNECTION, Keys.NONE, ConnectionCommands::await);
-        verbs.add("CLIENT", -2, Group.SERVER, Keys.NONE, ConnectionCommands::client);
+        verbs.add("CLIENT", -2, Group.SERVER, Keys.NONE, Help.beside("CLIENT", ConnectionCommands::client));
         verbs.add("AUTH", -2, Group.STRANGERS, Keys.NONE, ConnectionCommands::login);
         verbs.add("HELLO", -1, Group.STRANGERS, Keys.NONE, ConnectionCommands::hello);
         verbs.add("QUIT", -1, Group.STRANGERS, Keys.NONE, (client, words) -> {
@@ -103,7 +103,15 @@ final class ConnectionCommands {
     }
 
     private static void ping(Client client, Words words) {
-        if (words.count() == 1) {
+        if (client.isSubscribed() && !client.isResp3() && words.count() <= 2) {
+            // Where replies look like messages, this one is told apart by its form.
+            byte[] text = words.count() == 1 ? new byte[0] : words.bytes(1);
+            client.reply((nothing, out) -> {
+                out.array(2);
+                out.bulk("pong");
+                out.bulk(text);
+            });
+        } else if (words.count() == 1) {
             client.reply((nothing, out) -> out.simple("PONG"));
         } else if (words.count() == 2) {
             byte[] text = words.bytes(1);

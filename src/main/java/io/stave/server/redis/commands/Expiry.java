@@ -42,7 +42,7 @@ final class Expiry {
     static long of(Client client, Words words, int index, TimeUnit unit, boolean isFromNow, String command) {
         long number = words.number(index);
         long factor = unit.toMillis(1);
-        long start = isFromNow ? client.service().now() : 0;
+        long start = isFromNow ? client.now() : 0;
         if (number > Long.MAX_VALUE / factor || number < Long.MIN_VALUE / factor) {
             throw invalid(command);
         }

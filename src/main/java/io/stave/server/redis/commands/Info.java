@@ -4,6 +4,8 @@ import com.sun.management.OperatingSystemMXBean;
 import io.stave.server.redis.Client;
 import io.stave.server.redis.Clients;
 import io.stave.server.redis.Traffic;
+import io.stave.server.redis.channels.Channels;
+import io.stave.server.redis.channels.Kind;
 import io.stave.server.redis.resp.Words;
 import io.stave.service.KeyValueService;
 import io.stave.service.KeyValueService.Consistency;
@@ -33,7 +35,7 @@ final class Info {
 
     private Info() {}
 
-    static void run(Client client, Words words) {
+    static void run(Client client, Words words, Channels channels) {
         if (client.waits()) {
             return;
         }
@@ -52,7 +54,7 @@ final class Info {
                 : CompletableFuture.completedFuture(0L);
         client.await(keys, (count, out) -> {
             StringBuilder text = new StringBuilder();
-            sections(client, namespace, count).forEach((name, section) -> {
+            sections(client, namespace, count, channels).forEach((name, section) -> {
                 if (all || wanted.contains(name.toLowerCase(Locale.ROOT))) {
                     text.append(text.isEmpty() ? "" : "\r\n")
                             .append("# ")
@@ -66,7 +68,8 @@ final class Info {
         });
     }
 
-    private static Map<String, Map<String, Object>> sections(Client client, Namespace namespace, long keys) {
+    private static Map<String, Map<String, Object>> sections(
+            Client client, Namespace namespace, long keys, Channels channels) {
         Map<String, Map<String, Object>> sections = new LinkedHashMap<>();
         sections.put("Server", server(client));
         sections.put(
@@ -82,7 +85,7 @@ final class Info {
                         "aof_enabled", 1,
                         "aof_rewrite_in_progress", 0,
                         "aof_last_write_status", client.service().health().writable() ? "ok" : "err"));
-        sections.put("Stats", stats(client.clients()));
+        sections.put("Stats", stats(client.clients(), channels));
         sections.put("Replication", replication(client.service()));
         sections.put("CPU", processor());
         sections.put("Cluster", fields("cluster_enabled", client.service().isDivided() ? 1 : 0));
@@ -155,7 +158,7 @@ final class Info {
         return String.format(Locale.ROOT, "%.2fM", bytes / KIB / KIB);
     }
 
-    private static Map<String, Object> stats(Clients clients) {
+    private static Map<String, Object> stats(Clients clients, Channels channels) {
         Traffic traffic = clients.traffic;
         return fields(
                 "total_connections_received", clients.count(),
@@ -170,8 +173,9 @@ final class Info {
                 "evicted_keys", 0,
                 "keyspace_hits", traffic.hits.sum(),
                 "keyspace_misses", traffic.misses.sum(),
-                "pubsub_channels", 0,
-                "pubsub_patterns", 0);
+                "pubsub_channels", channels.count(Kind.CHANNEL),
+                "pubsub_patterns", channels.count(Kind.PATTERN),
+                "pubsubshard_channels", channels.count(Kind.SHARD));
     }
 
     private static String kibs(long bytes) {

@@ -13,6 +13,7 @@ import io.stave.server.redis.resp.Words;
 import io.stave.service.Command;
 import io.stave.service.Command.SetExpiry;
 import io.stave.service.Command.SetExpiry.When;
+import io.stave.service.Hash;
 import io.stave.service.Key;
 import io.stave.service.Namespace;
 import io.stave.service.Numbers;
@@ -21,16 +22,25 @@ import io.stave.service.Result.Status;
 import io.stave.service.Transaction.Outcome;
 import io.stave.service.Value;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Locale;
+import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import java.util.function.ToLongBiFunction;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /** Commands about keys as such: whether they exist, what they are called and when they expire. */
 final class KeyCommands {
 
+    /** What TYPE says of values. */
+    static final Set<String> TYPES =
+            Arrays.stream(Value.Type.values()).map(KeyCommands::name).collect(Collectors.toUnmodifiableSet());
+
     private static final int MOST_EMBEDDED = 44;
+    private static final int MOST_FIELDS_IN_LIST = 512;
+    private static final int LONGEST_IN_LIST = 64;
 
     private static final Reply<Outcome> COUNT_DONE = (outcome, out) ->
             out.number(outcome.results().stream().filter(Result::done).count());
@@ -47,8 +57,7 @@ final class KeyCommands {
                 2,
                 Group.READ,
                 Keys.ONE,
-                (client, words) -> client.read(
-                        client.key(words, 1), (value, out) -> out.simple(value == null ? "none" : "string")));
+                (client, words) -> client.read(client.key(words, 1), (value, out) -> out.simple(type(value))));
         verbs.add("RENAME", 3, Group.WRITE, Keys.TWO, (client, words) -> rename(client, words, true));
         verbs.add("RENAMENX", 3, Group.WRITE, Keys.TWO, (client, words) -> rename(client, words, false));
         verbs.add("MOVE", 3, Group.WRITE, Keys.ONE, KeyCommands::move);
@@ -68,8 +77,17 @@ final class KeyCommands {
         time(verbs, "PTTL", (value, now) -> Math.max(0, value.expiry() - now));
         time(verbs, "EXPIRETIME", (value, now) -> (value.expiry() + 500) / 1_000);
         time(verbs, "PEXPIRETIME", (value, now) -> value.expiry());
-        verbs.add("OBJECT", -2, Group.READ, new Keys(2, 2, 1), KeyCommands::object);
-        verbs.add("MEMORY", -2, Group.READ, new Keys(2, 2, 1), KeyCommands::memory);
+        verbs.add("OBJECT", -2, Group.READ, new Keys(2, 2, 1), Help.beside("OBJECT", KeyCommands::object));
+        verbs.add("MEMORY", -2, Group.READ, new Keys(2, 2, 1), Help.beside("MEMORY", KeyCommands::memory));
+    }
+
+    /** {@return what TYPE says of a value} */
+    static String type(@Nullable Value value) {
+        return value == null ? "none" : name(value.type());
+    }
+
+    private static String name(Value.Type type) {
+        return type.name().toLowerCase(Locale.ROOT);
     }
 
     private static void delete(Client client, Words words) {
@@ -77,7 +95,7 @@ final class KeyCommands {
             client.change(new Command.Delete(client.key(words, 1)), COUNT_DONE);
             return;
         }
-        client.change(
+        client.changeEach(
                 words,
                 (all, namespace) -> {
                     List<Command> deletes = new ArrayList<>(all.count() - 1);
@@ -202,10 +220,7 @@ final class KeyCommands {
                         (value, out) -> out.number(
                                 value == null
                                         ? -2
-                                        : value.expiry() == Value.NEVER
-                                                ? -1
-                                                : time.applyAsLong(
-                                                        value, client.service().now()))));
+                                        : value.expiry() == Value.NEVER ? -1 : time.applyAsLong(value, client.now()))));
     }
 
     private static void object(Client client, Words words) {
@@ -218,7 +233,7 @@ final class KeyCommands {
         } else if (words.is(1, "REFCOUNT")) {
             answer = (value, out) -> out.number(1);
         } else if (words.is(1, "IDLETIME")) {
-            answer = (value, out) -> out.number(Math.max(0, client.service().now() - value.written()) / 1_000);
+            answer = (value, out) -> out.number(Math.max(0, client.now() - value.written()) / 1_000);
         } else if (words.is(1, "FREQ")) {
             throw new ReplyException("ERR An LFU maxmemory policy is not selected, access frequency not tracked. "
                     + "Please note that when switching between policies at runtime LRU and LFU data will take some "
@@ -231,6 +246,14 @@ final class KeyCommands {
 
     /** What Redis would say, which some programs look at to guess how much memory a value takes. */
     private static String encoding(Value value) {
+        if (value.type() == Value.Type.HASH) {
+            int count = 0;
+            int longest = 0;
+            for (Hash.Cursor fields = Hash.of(value).fields(); fields.next(); count++) {
+                longest = Math.max(longest, Math.max(fields.nameLength(), fields.valueLength()));
+            }
+            return count <= MOST_FIELDS_IN_LIST && longest <= LONGEST_IN_LIST ? "listpack" : "hashtable";
+        }
         if (!value.isLong() && Numbers.parseLong(value.bytes()) != null) {
             return "int";
         }

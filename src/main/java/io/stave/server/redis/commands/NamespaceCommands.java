@@ -9,6 +9,7 @@ import io.stave.server.redis.Results;
 import io.stave.server.redis.Verb.Group;
 import io.stave.server.redis.Verb.Keys;
 import io.stave.server.redis.Verbs;
+import io.stave.server.redis.resp.Glob;
 import io.stave.server.redis.resp.Output;
 import io.stave.server.redis.resp.Parser;
 import io.stave.server.redis.resp.ReplyException;
@@ -21,6 +22,7 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Iterator;
 import java.util.List;
+import java.util.Locale;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.function.UnaryOperator;
@@ -162,7 +164,7 @@ final class NamespaceCommands {
         long cursor = cursor(words.text(1));
         byte[] match = EVERYTHING;
         long count = USUAL_COUNT;
-        boolean strings = true;
+        String type = null;
         for (int i = 2; i < words.count(); i += 2) {
             if (i + 1 == words.count()) {
                 throw new ReplyException(ReplyException.SYNTAX);
@@ -171,7 +173,7 @@ final class NamespaceCommands {
             } else if (words.is(i, "COUNT")) {
                 count = words.number(i + 1);
             } else if (words.is(i, "TYPE")) {
-                strings = words.is(i + 1, "STRING");
+                type = words.text(i + 1).toLowerCase(Locale.ROOT);
             } else {
                 throw new ReplyException(ReplyException.SYNTAX);
             }
@@ -188,7 +190,7 @@ final class NamespaceCommands {
         if (cursor != 0 && (place == null || !place.namespace().equals(namespace))) {
             throw new ReplyException("ERR invalid cursor: this scan is over or too old; begin again at 0");
         }
-        if (!strings) {
+        if (type != null && !KeyCommands.TYPES.contains(type)) {
             client.reply((nothing, out) -> write(0, List.of(), out));
             return;
         }
@@ -199,21 +201,25 @@ final class NamespaceCommands {
             // The pattern is another one than at the last call.
             prefix = new byte[0];
         }
+        int limit = (int) Math.min(count, MOST_SCANNED);
+        String wanted = type;
         client.await(
                 aside(
                         client,
-                        list(client, namespace, prefix, after, (int) Math.min(count, MOST_SCANNED)),
-                        page -> matching(page, new Glob(pattern))),
+                        // Only the values tell of which type they are.
+                        client.service().list(namespace, prefix, after, limit, wanted != null, client.consistency()),
+                        page -> matching(page, new Glob(pattern), wanted)),
                 (page, out) -> {
                     byte[] next = page.next();
                     write(next == null ? 0 : clients.cursor(new Place(namespace, next, cursor)), page.items(), out);
                 });
     }
 
-    private static Page matching(Page page, Glob pattern) {
+    private static Page matching(Page page, Glob pattern, @Nullable String type) {
         return new Page(
                 page.items().stream()
                         .filter(item -> pattern.matches(item.key()))
+                        .filter(item -> type == null || type.equals(KeyCommands.type(item.value())))
                         .toList(),
                 page.next());
     }
@@ -229,7 +235,7 @@ final class NamespaceCommands {
         keys.forEach(item -> out.bulk(item.key()));
     }
 
-    private static long cursor(String text) {
+    static long cursor(String text) {
         try {
             return Long.parseUnsignedLong(text);
         } catch (NumberFormatException e) {

@@ -6,6 +6,9 @@ import io.stave.server.redis.Verb;
 import io.stave.server.redis.Verb.Group;
 import io.stave.server.redis.Verb.Keys;
 import io.stave.server.redis.Verbs;
+import io.stave.server.redis.channels.Channels;
+import io.stave.server.redis.channels.KeyEvents;
+import io.stave.server.redis.resp.Glob;
 import io.stave.server.redis.resp.Output;
 import io.stave.server.redis.resp.Parser;
 import io.stave.server.redis.resp.Reply;
@@ -17,6 +20,7 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
+import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /** Commands about the server: what clients and tools ask to find out what they speak to. */
@@ -33,9 +37,21 @@ final class ServerCommands {
             "list-max-listpack-size", "-1",
             "maxmemory", "0",
             "maxmemory-policy", "noeviction",
-            "notify-keyspace-events", "",
             "proto-max-bulk-len", Integer.toString(Parser.MAX_LENGTH),
             "save", "");
+
+    /**
+     * Settings about how Redis holds a hash in memory, with what it has by default. Any change is fine, and of no
+     * effect.
+     */
+    private static final Map<String, String> HASH_SETTINGS = Map.of(
+            "hash-max-listpack-entries", "512",
+            "hash-max-listpack-value", "64",
+            "hash-max-ziplist-entries", "512",
+            "hash-max-ziplist-value", "64");
+
+    /** The only setting that clients can change. */
+    private static final String KEY_EVENTS = "notify-keyspace-events";
 
     private static final Reply<@Nullable Void> OK = (nothing, out) -> out.ok();
     private static final Reply<@Nullable Void> ZERO = (nothing, out) -> out.number(0);
@@ -54,10 +70,15 @@ final class ServerCommands {
 
     private ServerCommands() {}
 
-    static void addTo(Verbs verbs) {
-        verbs.add("INFO", -1, Group.SERVER, Keys.NONE, Info::run);
-        verbs.add("CONFIG", -2, Group.CONNECTION, Keys.NONE, ServerCommands::config);
-        verbs.add("COMMAND", -1, Group.SERVER, Keys.NONE, ServerCommands::command);
+    static void addTo(Verbs verbs, Channels channels) {
+        verbs.add("INFO", -1, Group.SERVER, Keys.NONE, (client, words) -> Info.run(client, words, channels));
+        verbs.add(
+                "CONFIG",
+                -2,
+                Group.CONNECTION,
+                Keys.NONE,
+                Help.beside("CONFIG", (client, words) -> config(client, words, channels.events())));
+        verbs.add("COMMAND", -1, Group.SERVER, Keys.NONE, Help.beside("COMMAND", ServerCommands::command));
         verbs.add(
                 "ROLE",
                 1,
@@ -73,7 +94,7 @@ final class ServerCommands {
             throw new ReplyException("ERR DEBUG command not allowed.");
         });
         for (String name : new String[] {"FUNCTION", "LATENCY", "SLOWLOG"}) {
-            verbs.add(name, -2, Group.SERVER, Keys.NONE, ServerCommands::tellNothing);
+            verbs.add(name, -2, Group.SERVER, Keys.NONE, Help.beside(name, ServerCommands::tellNothing));
         }
     }
 
@@ -85,29 +106,42 @@ final class ServerCommands {
         client.reply(answer);
     }
 
-    private static void config(Client client, Words words) {
+    private static void config(Client client, Words words, KeyEvents events) {
         int count = words.count();
         if (words.is(1, "GET") && count > 2) {
             List<Glob> patterns = new ArrayList<>();
             for (int i = 2; i < count; i++) {
                 patterns.add(new Glob(words.text(i).toLowerCase(Locale.ROOT).getBytes(StandardCharsets.UTF_8)));
             }
-            List<String> names = SETTINGS.keySet().stream()
-                    .filter(name -> patterns.stream()
-                            .anyMatch(pattern -> pattern.matches(name.getBytes(StandardCharsets.UTF_8))))
-                    .sorted()
-                    .toList();
+            Map<String, String> found = new TreeMap<>(SETTINGS);
+            found.putAll(HASH_SETTINGS);
+            found.put(KEY_EVENTS, events.setting());
+            boolean unused = found.keySet().removeIf(name -> patterns.stream()
+                    .noneMatch(pattern -> pattern.matches(name.getBytes(StandardCharsets.UTF_8))));
             client.reply((nothing, out) -> {
-                out.map(names.size());
-                for (String name : names) {
+                out.map(found.size());
+                found.forEach((name, value) -> {
                     out.bulk(name);
-                    out.bulk(String.valueOf(SETTINGS.get(name)));
-                }
+                    out.bulk(value);
+                });
             });
         } else if (words.is(1, "SET") && count > 3 && count % 2 == 0) {
             client.check(Right.ADMIN, null);
-            for (int i = 2; i < count; i += 2) {
-                String name = words.text(i).toLowerCase(Locale.ROOT);
+            set(client, words, events);
+        } else if (words.is(1, "RESETSTAT") && count == 2) {
+            client.reply((nothing, out) -> out.ok());
+        } else {
+            throw Verbs.unknownSubcommand(words);
+        }
+    }
+
+    private static void set(Client client, Words words, KeyEvents events) {
+        String wanted = events.setting();
+        for (int i = 2; i < words.count(); i += 2) {
+            String name = words.text(i).toLowerCase(Locale.ROOT);
+            if (name.equals(KEY_EVENTS)) {
+                wanted = words.text(i + 1);
+            } else if (!HASH_SETTINGS.containsKey(name)) {
                 String value = SETTINGS.get(name);
                 if (value == null) {
                     throw new ReplyException(
@@ -118,11 +152,13 @@ final class ServerCommands {
                             + "') - can't set immutable config");
                 }
             }
+        }
+        if (wanted.equals(events.setting())) {
             client.reply((nothing, out) -> out.ok());
-        } else if (words.is(1, "RESETSTAT") && count == 2) {
-            client.reply((nothing, out) -> out.ok());
-        } else {
-            throw Verbs.unknownSubcommand(words);
+        } else if (client.queue() != null) {
+            throw new ReplyException("ERR " + KEY_EVENTS + " cannot be changed in a transaction or script");
+        } else if (!client.waits()) {
+            client.await(events.change(wanted), (done, out) -> out.ok());
         }
     }
 
@@ -181,8 +217,9 @@ final class ServerCommands {
                 switch (verb.group) {
                     case READ, READ_ALL -> "readonly";
                     case WRITE, WRITE_ALL -> "write";
+                    case PUBLISH, SUBSCRIBE -> "pubsub";
                     case STRANGERS -> "no_auth";
-                    case CONNECTION, SERVER, TRANSACTION -> "noscript";
+                    case SCRIPT, CONNECTION, SERVER, TRANSACTION -> "noscript";
                 });
         out.number(verb.keys.first());
         out.number(verb.keys.last());

@@ -27,9 +27,9 @@ import org.jspecify.annotations.Nullable;
 /** Commands that read and change values. */
 final class StringCommands {
 
-    private static final Reply<@Nullable Value> VALUE = (value, out) -> out.value(value);
+    private static final Reply<@Nullable Value> VALUE = (value, out) -> out.value(string(value));
     private static final Reply<Outcome> FIRST_VALUE =
-            (outcome, out) -> out.value(outcome.result().value());
+            (outcome, out) -> out.value(string(outcome.result().value()));
     private static final Reply<Outcome> OK = (outcome, out) -> out.ok();
     private static final Reply<Outcome> OK_IF_DONE = (outcome, out) -> {
         if (outcome.result().done()) {
@@ -66,11 +66,13 @@ final class StringCommands {
                 (client, words) -> setExpiring(client, words, TimeUnit.MILLISECONDS, "psetex"));
         verbs.add("GETSET", 3, Group.WRITE, Keys.ONE, (client, words) -> {
             Key key = client.key(words, 1);
-            client.changeTogether(List.of(new Command.Get(key), new Put(key, words.bytes(2))), FIRST_VALUE);
+            Put put = new Put(key, words.bytes(2), null, Value.NEVER, Condition.STRING_OR_ABSENT, false);
+            client.changeTogether(List.of(new Command.Get(key), put), FIRST_VALUE);
         });
         verbs.add("GETDEL", 2, Group.WRITE, Keys.ONE, (client, words) -> {
             Key key = client.key(words, 1);
-            client.changeTogether(List.of(new Command.Get(key), new Command.Delete(key)), FIRST_VALUE);
+            Command.Delete delete = new Command.Delete(key, Condition.STRING, false);
+            client.changeTogether(List.of(new Command.Get(key), delete), FIRST_VALUE);
         });
         verbs.add("GETEX", -2, Group.WRITE, Keys.ONE, StringCommands::getAndExpire);
         verbs.add("MGET", -2, Group.READ, Keys.ALL, StringCommands::getMany);
@@ -104,8 +106,7 @@ final class StringCommands {
                 2,
                 Group.READ,
                 Keys.ONE,
-                (client, words) -> client.read(
-                        client.key(words, 1), (value, out) -> out.number(value == null ? 0 : value.length())));
+                (client, words) -> client.read(client.key(words, 1), (value, out) -> out.number(length(value))));
         verbs.add("INCR", 2, Group.WRITE, Keys.ONE, (client, words) -> add(client, words, 1));
         verbs.add("DECR", 2, Group.WRITE, Keys.ONE, (client, words) -> add(client, words, -1));
         verbs.add("INCRBY", 3, Group.WRITE, Keys.ONE, (client, words) -> add(client, words, words.number(2)));
@@ -119,12 +120,30 @@ final class StringCommands {
         verbs.add("INCRBYFLOAT", 3, Group.WRITE, Keys.ONE, StringCommands::addDecimal);
     }
 
+    /** {@return a value, if it is a string} */
+    private static @Nullable Value string(@Nullable Value value) {
+        if (isOther(value)) {
+            throw new ReplyException(ReplyException.WRONG_TYPE);
+        }
+        return value;
+    }
+
+    private static boolean isOther(@Nullable Value value) {
+        return value != null && value.type() != Value.Type.STRING;
+    }
+
+    private static long length(@Nullable Value value) {
+        Value string = string(value);
+        return string == null ? 0 : string.length();
+    }
+
     /** Turns what a command could not do into the error for it. */
     static void check(Result result) {
         switch (result.status()) {
             case NOT_A_NUMBER -> throw new ReplyException(ReplyException.NOT_AN_INTEGER);
             case OVERFLOW -> throw new ReplyException("ERR increment or decrement would overflow");
             case TOO_LONG -> throw Words.tooLong();
+            case WRONG_TYPE -> throw new ReplyException(ReplyException.WRONG_TYPE);
             default -> {}
         }
     }
@@ -158,7 +177,10 @@ final class StringCommands {
         }
         if (get) {
             Key key = client.key(words, 1);
-            Put put = new Put(key, words.bytes(2), null, expiry, condition, false);
+            Condition ofString = condition == Condition.NONE
+                    ? Condition.STRING_OR_ABSENT
+                    : condition == Condition.PRESENT ? Condition.STRING : condition;
+            Put put = new Put(key, words.bytes(2), null, expiry, ofString, false);
             client.changeTogether(List.of(new Command.Get(key), put), FIRST_VALUE);
         } else {
             client.incoming().put(words, 2, expiry, condition, OK_IF_DONE);
@@ -184,13 +206,15 @@ final class StringCommands {
         } else {
             throw new ReplyException(ReplyException.SYNTAX);
         }
-        client.change(new SetExpiry(key, expiry, SetExpiry.When.ALWAYS), FIRST_VALUE);
+        client.change(new SetExpiry(key, expiry, SetExpiry.When.IS_STRING), FIRST_VALUE);
     }
 
     private static void getMany(Client client, Words words) {
-        client.change(words, Versions::reads, (outcome, out) -> {
+        client.changeEach(words, Versions::reads, (outcome, out) -> {
             out.array(outcome.results().size());
-            outcome.results().forEach(result -> out.value(result.value()));
+            for (Result result : outcome.results()) {
+                out.value(isOther(result.value()) ? null : result.value());
+            }
         });
     }
 
@@ -213,7 +237,7 @@ final class StringCommands {
         long first = words.number(2);
         long last = words.number(3);
         client.read(client.key(words, 1), (value, out) -> {
-            long length = value == null ? 0 : value.length();
+            long length = length(value);
             long from = Math.max(0, first < 0 ? first + length : first);
             long to = Math.min(length - 1, Math.max(0, last < 0 ? last + length : last));
             if (value == null || from > to || first < 0 && last < 0 && first > last) {
@@ -236,8 +260,13 @@ final class StringCommands {
         client.change(new Command.Add(client.key(words, 1), by), NUMBER);
     }
 
+    /** Whether a word is an infinite number, which nothing can be added to. */
+    static boolean isInfinite(Words words, int index) {
+        return words.text(index).matches("(?i)[+-]?inf(inity)?");
+    }
+
     private static void addDecimal(Client client, Words words) {
-        if (words.text(2).matches("(?i)[+-]?inf(inity)?")) {
+        if (isInfinite(words, 2)) {
             throw new ReplyException("ERR increment would produce NaN or Infinity");
         }
         BigDecimal by = Numbers.parseDecimal(words.bytes(2));
@@ -248,6 +277,7 @@ final class StringCommands {
             if (outcome.result().status() == Result.Status.NOT_A_NUMBER) {
                 throw new ReplyException(ReplyException.NOT_A_FLOAT);
             }
+            check(outcome.result());
             out.value(outcome.result().value());
         });
     }

@@ -13,6 +13,7 @@ import io.stave.service.Transaction;
 import io.stave.service.Transaction.Outcome;
 import io.stave.service.Transaction.Requirement;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 
 /** Commands that begin, end and guard transactions. */
 final class TransactionCommands {
@@ -72,8 +73,8 @@ final class TransactionCommands {
             client.leaveTransaction(true);
             throw new ReplyException("EXECABORT Transaction discarded because of previous errors.");
         }
-        if (!watched.isEmpty()) {
-            executeGuarded(client, queue, watched);
+        if (!watched.isEmpty() || !queue.afterwards().isEmpty()) {
+            executeAlone(client, queue, watched);
             return;
         }
         if (queue.commands().isEmpty()) {
@@ -85,15 +86,23 @@ final class TransactionCommands {
         }
     }
 
-    private static void executeGuarded(Client client, TransactionQueue queue, List<Requirement> watched) {
+    private static void executeAlone(Client client, TransactionQueue queue, List<Requirement> watched) {
         if (client.waits()) {
             return;
         }
         client.watched().clear();
         Transaction transaction = new Transaction(queue.commands(), watched, false, null);
         client.leaveTransaction(false);
-        var outcomes = client.service().execute(transaction, Consistency.QUORUM);
-        client.connection().replies().await(outcomes, queue.bytes(), (outcome, out) -> {
+        CompletableFuture<Outcome> outcomes = transaction.commands().isEmpty() && watched.isEmpty()
+                ? CompletableFuture.completedFuture(NOTHING)
+                : client.service().execute(transaction, Consistency.QUORUM);
+        CompletableFuture<Outcome> done = outcomes.thenApply(outcome -> {
+            if (outcome.applied()) {
+                queue.afterwards().forEach(Runnable::run);
+            }
+            return outcome;
+        });
+        client.connection().replies().await(done, queue.bytes(), (outcome, out) -> {
             if (outcome.applied()) {
                 queue.write(outcome, out);
             } else {

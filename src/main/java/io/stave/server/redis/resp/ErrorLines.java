@@ -4,7 +4,6 @@ import io.stave.server.common.AccessException;
 import io.stave.service.ServiceException;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
-import java.util.concurrent.CompletionException;
 
 /**
  * ErrorLines as error lines. The first word tells clients what to do: they send a command again after {@code TRYAGAIN}
@@ -16,12 +15,8 @@ public final class ErrorLines {
 
     private ErrorLines() {}
 
-    private static Throwable cause(Throwable failure) {
-        return failure instanceof CompletionException && failure.getCause() != null ? failure.getCause() : failure;
-    }
-
     public static String line(Throwable failure) {
-        Throwable cause = cause(failure);
+        Throwable cause = ServiceException.cause(failure);
         if (cause instanceof ServiceException known) {
             String word =
                     switch (known.reason()) {
@@ -46,7 +41,7 @@ public final class ErrorLines {
 
     /** Whether one command alone may be to blame for it, and those sent with it would be carried out without it. */
     public static boolean isOfOne(Throwable failure) {
-        return cause(failure) instanceof ServiceException known
+        return ServiceException.cause(failure) instanceof ServiceException known
                 && switch (known.reason()) {
                     case BUSY, UNAVAILABLE, OUTCOME_UNKNOWN, MOVED -> false;
                     default -> true;

@@ -33,7 +33,8 @@ public final class Output {
     public record Gap(int place, Value value, long from, long length) {}
 
     private final Memory memory;
-    private byte[] bytes = new byte[USUAL_LENGTH];
+    private final int usualLength;
+    private byte[] bytes;
     private int length;
     private boolean resp3;
     private List<Gap> gaps = new ArrayList<>();
@@ -47,12 +48,19 @@ public final class Output {
      * @param memory where it takes what long replies need beyond the usual
      */
     public Output(Memory memory) {
+        this(memory, USUAL_LENGTH);
+    }
+
+    /** Likewise, for replies that have so many bytes at most, but for a few. */
+    public Output(Memory memory, int usualLength) {
         this.memory = memory;
+        this.usualLength = usualLength;
+        this.bytes = new byte[usualLength];
     }
 
     /** What was written, in its own bytes. */
     public Output copy() {
-        Output copy = new Output(memory);
+        Output copy = new Output(memory, 0);
         copy.bytes = Arrays.copyOf(bytes, length);
         copy.length = length;
         copy.gaps = gaps;
@@ -106,7 +114,7 @@ public final class Output {
         if (taken > 0) {
             memory.give(taken);
             taken = 0;
-            bytes = new byte[USUAL_LENGTH];
+            bytes = new byte[usualLength];
         }
     }
 
@@ -138,6 +146,11 @@ public final class Output {
             }
             bytes = Arrays.copyOf(bytes, longer);
         }
+    }
+
+    /** A whole reply that was written elsewhere. */
+    public void reply(byte[] written) {
+        raw(written);
     }
 
     private void raw(byte[] text) {
@@ -209,6 +222,18 @@ public final class Output {
 
     public void array(long size) {
         line('*', size);
+    }
+
+    /** An array that belongs to no command: clients take it for a message. */
+    public void push(int size) {
+        line(resp3 ? '>' : '*', size);
+    }
+
+    /** Likewise one that was written elsewhere, but for its first character. */
+    public void push(byte[] rest) {
+        need(1 + rest.length);
+        bytes[length++] = (byte) (resp3 ? '>' : '*');
+        raw(rest);
     }
 
     /** So many pairs of a key and a value follow. */

@@ -242,7 +242,7 @@ public final class Parser {
                     now = longWords.take(input, at, (int) Math.min(now, length - filled));
                 }
             } else if (refusal == null) {
-                collect((int) filled, now, (int) whole);
+                collect((int) filled, now);
             }
             if (now == 0) {
                 return false;
@@ -262,18 +262,22 @@ public final class Parser {
         return true;
     }
 
-    /** Adds so many bytes to a word that arrives in parts. */
-    private void collect(int before, int more, int whole) {
+    /** Adds so many bytes to a word that arrives in parts, but for the end of its line. */
+    private void collect(int before, int arrived) {
         byte[] word = part == null ? NOTHING : part;
-        if (before + more > word.length) {
-            int wanted = Math.min(whole, Math.max(before + more, Math.max(2 * word.length, FIRST_LENGTH)));
-            if (!take(wanted - word.length)) {
-                return;
+        int more = (int) Math.min(arrived, length - before);
+        if (more > 0) {
+            if (before + more > word.length) {
+                // In the end as long as the word, which is then handed on as it is.
+                int wanted = (int) Math.min(length, Math.max(before + more, Math.max(2 * word.length, FIRST_LENGTH)));
+                if (!take(wanted - word.length)) {
+                    return;
+                }
+                word = Arrays.copyOf(word, wanted);
             }
-            word = Arrays.copyOf(word, wanted);
-            part = word;
+            System.arraycopy(input, at, word, before, more);
         }
-        System.arraycopy(input, at, word, before, more);
+        part = word;
     }
 
     /** Reads how many words there are; or the whole command, if it is a line of text. */

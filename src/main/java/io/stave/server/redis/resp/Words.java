@@ -7,11 +7,12 @@ import io.stave.service.Numbers;
 import io.stave.service.Value;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
+import java.util.List;
 
 /**
  * The words of one command, its name first. They lie where they were read, so whoever wants to keep one beyond the call
- * takes a copy. Of words longer than {@link #LONGEST} only the length is here: a {@link LongWrite} has the bytes, if
- * they are of any use.
+ * takes {@link #bytes}. Of words longer than {@link #LONGEST} only the length is here: a {@link LongWrite} has the
+ * bytes, if they are of any use.
  */
 public final class Words {
 
@@ -56,6 +57,13 @@ public final class Words {
         lengths[count] = length;
         count++;
         bytes += length;
+    }
+
+    /** A command that was put together elsewhere; the words are not to be changed. */
+    public static Words of(List<byte[]> all) {
+        Words words = new Words();
+        all.forEach(word -> words.add(word, 0, word.length));
+        return words;
     }
 
     /** Adds a word that is not kept. */
@@ -121,7 +129,7 @@ public final class Words {
     }
 
     /**
-     * A copy of a word.
+     * A word, which nobody changes any more: a copy, unless it has an array of its own.
      *
      * @throws ReplyException if it is longer than {@link #LONGEST}
      */
@@ -129,7 +137,10 @@ public final class Words {
         if (lengths[index] > LONGEST) {
             throw tooLong();
         }
-        return Arrays.copyOfRange(arrays[index], starts[index], starts[index] + lengths[index]);
+        byte[] array = arrays[index];
+        return lengths[index] == array.length
+                ? array
+                : Arrays.copyOfRange(array, starts[index], starts[index] + lengths[index]);
     }
 
     public static ReplyException tooLong() {

@@ -11,6 +11,16 @@ import org.junit.jupiter.api.Test;
 class RequestTargetTest {
 
     @Test
+    void parameterComesOnce() {
+        for (String query : new String[] {"ttl=5&ttl=6000", "ttl=5&namespace=a&ttl=5", "ttl&ttl="}) {
+            RequestTarget target = RequestTarget.of("/kv/a?" + query);
+            HttpException refusal = assertThrows(HttpException.class, () -> target.allow("ttl", "namespace"), query);
+            assertEquals("the parameter 'ttl' is there more than once", refusal.getMessage());
+        }
+        RequestTarget.of("/kv/a?ttl=5&&namespace=ttl&").allow("ttl", "namespace");
+    }
+
+    @Test
     void parametersThatNobodyCanMeanTakeNoMemoryEach() {
         String many = IntStream.range(0, 35_000).mapToObj(Integer::toString).collect(Collectors.joining("=&"));
         RequestTarget target = RequestTarget.of("/kv/a?ttl=3s&" + many);

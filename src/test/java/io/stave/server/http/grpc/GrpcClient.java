@@ -11,6 +11,7 @@ import io.grpc.MethodDescriptor;
 import io.grpc.MethodDescriptor.MethodType;
 import io.grpc.StatusRuntimeException;
 import io.grpc.netty.shaded.io.grpc.netty.NettyChannelBuilder;
+import io.grpc.stub.ClientCallStreamObserver;
 import io.grpc.stub.ClientCalls;
 import io.grpc.stub.MetadataUtils;
 import io.grpc.stub.StreamObserver;
@@ -94,6 +95,11 @@ public final class GrpcClient implements AutoCloseable {
 
     /** Sends a value in pieces; the future has the answer. */
     CompletableFuture<PutResponse> upload(UploadRequest first, byte[] value, int pieces) {
+        return upload(first, value, pieces, () -> {});
+    }
+
+    /** Likewise, and does something when the server has taken nearly all. */
+    CompletableFuture<PutResponse> upload(UploadRequest first, byte[] value, int pieces, Runnable beforeEnd) {
         CompletableFuture<PutResponse> answer = new CompletableFuture<>();
         StreamObserver<UploadRequest> out = send(
                 "Upload", UploadRequest.getDefaultInstance(), PutResponse.getDefaultInstance(), new StreamObserver<>() {
@@ -116,6 +122,10 @@ public final class GrpcClient implements AutoCloseable {
                     .setData(ByteString.copyFrom(value, from, Math.min(pieces, value.length - from)))
                     .build());
         }
+        while (!answer.isDone() && !((ClientCallStreamObserver<UploadRequest>) out).isReady()) {
+            Thread.onSpinWait();
+        }
+        beforeEnd.run();
         out.onCompleted();
         return answer;
     }

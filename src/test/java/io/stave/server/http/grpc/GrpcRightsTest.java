@@ -1,13 +1,15 @@
 package io.stave.server.http.grpc;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.google.protobuf.Message;
 import io.grpc.Status.Code;
 import io.grpc.StatusRuntimeException;
 import io.stave.Durability;
-import io.stave.replica.LocalStore;
+import io.stave.replica.local.LocalStore;
 import io.stave.server.common.Access;
 import io.stave.server.common.Grant;
 import io.stave.server.common.Grant.Right;
@@ -17,13 +19,19 @@ import io.stave.server.grpc.v1.DeleteRequest;
 import io.stave.server.grpc.v1.DownloadRequest;
 import io.stave.server.grpc.v1.GetRequest;
 import io.stave.server.grpc.v1.ListRequest;
+import io.stave.server.grpc.v1.ListResponse;
 import io.stave.server.grpc.v1.PutRequest;
 import io.stave.server.grpc.v1.PutResponse;
 import io.stave.server.grpc.v1.UploadRequest;
 import io.stave.server.run.FrontEnds;
+import io.stave.service.Command;
+import io.stave.service.Key;
+import io.stave.service.KeyValueService.Consistency;
 import io.stave.service.Namespace;
+import io.stave.service.Transaction;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.util.Iterator;
 import java.util.Map;
 import java.util.concurrent.CompletionException;
 import org.junit.jupiter.api.AfterAll;
@@ -94,6 +102,29 @@ class GrpcRightsTest {
         try (GrpcClient reader = client(new Grant("reader", Right.READ, null))) {
             assertRefused(reader, CHANGES);
             assertEquals(Code.PERMISSION_DENIED, upload(reader));
+        }
+    }
+
+    /** A page has about three megabytes, and is read when the client has taken the one before. */
+    @Test
+    void aListEndsWithItsToken() throws IOException {
+        assertFalse(access.create(new Grant("another", Right.READ, null)).isEmpty(), "or nobody needs a token");
+        for (int i = 0; i < 60; i++) {
+            byte[] key = new byte[Key.MAX_LENGTH];
+            key[0] = (byte) i;
+            Command put = new Command.Put(Key.of(Namespace.of("long"), key), new byte[0]);
+            assertTrue(store.execute(Transaction.of(put), Consistency.QUORUM)
+                    .join()
+                    .applied());
+        }
+        try (GrpcClient leaver = client(new Grant("leaver", Right.READ, null))) {
+            ListRequest request = ListRequest.newBuilder().setNamespace("long").build();
+            Iterator<ListResponse> pages = leaver.read("List", request, ListResponse.getDefaultInstance());
+            assertTrue(pages.next().getEntriesCount() > 0);
+            assertTrue(access.delete("leaver"));
+            StatusRuntimeException end =
+                    assertThrows(StatusRuntimeException.class, () -> pages.forEachRemaining(page -> {}));
+            assertEquals(Code.UNAUTHENTICATED, end.getStatus().getCode());
         }
     }
 

@@ -35,6 +35,9 @@ import io.stave.server.grpc.v1.PutRequest;
 import io.stave.server.grpc.v1.PutResponse;
 import io.stave.server.grpc.v1.Stave;
 import io.stave.server.grpc.v1.UploadRequest;
+import io.stave.server.grpc.v1.WatchRequest;
+import io.stave.server.grpc.v1.WatchResponse;
+import io.stave.server.redis.RawClient;
 import io.stave.server.run.Server;
 import io.stave.server.run.TestServer;
 import io.stave.service.Namespace;
@@ -49,6 +52,7 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.Random;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
@@ -130,6 +134,21 @@ class GrpcTest {
                 .getEntry()
                 .getValue()
                 .isEmpty());
+    }
+
+    @Test
+    void aHashIsJsonWithItsType() throws IOException {
+        try (RawClient redis = new RawClient(server.redisPort())) {
+            assertEquals(":1", redis.call("HSET", "hash", "name", "lamp"));
+        }
+        Entry found = get("hash");
+        assertEquals("hash", found.getType());
+        assertEquals("application/vnd.stave.hash+json", found.getContentType());
+        assertEquals(
+                "{\"type\":\"hash\",\"fields\":{\"name\":\"lamp\"}}\n",
+                found.getValue().toStringUtf8());
+        GetRequest.Builder head = GetRequest.newBuilder().setKey(bytes("hash")).setWithoutValue(true);
+        assertEquals(found.getValue().size(), get(head).getEntry().getLength());
     }
 
     @Test
@@ -311,14 +330,41 @@ class GrpcTest {
                         .setCondition(Condition.newBuilder().setExists(false)))
                 .build();
         CompletableFuture<PutResponse> answer = client.upload(first, new byte[8 << 20], 1 << 18);
-        assertRefused(Code.ABORTED, "PRECONDITION_FAILED", () -> {
-            try {
-                answer.join();
-            } catch (java.util.concurrent.CompletionException e) {
-                throw (StatusRuntimeException) e.getCause();
-            }
-        });
+        assertRefused(Code.ABORTED, "PRECONDITION_FAILED", () -> await(answer));
         assertEquals("x", get("taken").getValue().toStringUtf8());
+    }
+
+    private static void await(CompletableFuture<PutResponse> answer) {
+        try {
+            answer.join();
+        } catch (CompletionException e) {
+            throw (StatusRuntimeException) e.getCause();
+        }
+    }
+
+    /** Two clients would each be told that they have created it. */
+    @Test
+    void theConditionOfAnUploadHoldsWhenAllOfItHasCome() {
+        UploadRequest first = UploadRequest.newBuilder()
+                .setPut(PutRequest.newBuilder()
+                        .setKey(bytes("lock"))
+                        .setCondition(Condition.newBuilder().setExists(false)))
+                .build();
+        CompletableFuture<PutResponse> answer =
+                client.upload(first, new byte[3 << 20], 1 << 18, () -> put(putRequest("lock", "other")));
+        assertRefused(Code.ABORTED, "PRECONDITION_FAILED", () -> await(answer));
+        assertEquals("other", get("lock").getValue().toStringUtf8());
+    }
+
+    @Test
+    void anUploadThatWasCutOffIsNotStored() {
+        UploadRequest first = UploadRequest.newBuilder()
+                .setPut(PutRequest.newBuilder().setKey(bytes("cut off")))
+                .setLength(3)
+                .build();
+        CompletableFuture<PutResponse> answer = client.upload(first, new byte[2], 1);
+        assertRefused(Code.INVALID_ARGUMENT, "INVALID_REQUEST", () -> await(answer));
+        assertRefused(Code.NOT_FOUND, "KEY_NOT_FOUND", () -> get("cut off"));
     }
 
     /** Clients of any age are to understand servers of any age: lines may be added to the file, and never changed. */
@@ -343,6 +389,21 @@ class GrpcTest {
         try (InputStream known = GrpcTest.class.getResourceAsStream("grpc-fields.txt")) {
             assertEquals(new String(known.readAllBytes(), StandardCharsets.UTF_8), fields.toString());
         }
+    }
+
+    @Test
+    void changesComeAsTheyHappen() {
+        WatchRequest.Builder request = WatchRequest.newBuilder().setNamespace("watched");
+        Iterator<WatchResponse> messages = client.read("Watch", request.build(), WatchResponse.getDefaultInstance());
+        String cursor = messages.next().getCursor();
+        put(putRequest("a", "1").setNamespace("watched"));
+        assertEquals(bytes("a"), messages.next().getChanges(0).getKey());
+        Iterator<WatchResponse> again =
+                client.read("Watch", request.setAfter(cursor).build(), WatchResponse.getDefaultInstance());
+        assertEquals(bytes("a"), again.next().getChanges(0).getKey());
+        Iterator<WatchResponse> values =
+                client.read("Watch", request.setValues(true).build(), WatchResponse.getDefaultInstance());
+        assertEquals(bytes("1"), values.next().getChanges(0).getEntry().getValue());
     }
 
     @Test

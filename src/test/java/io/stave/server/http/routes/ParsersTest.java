@@ -15,8 +15,10 @@ import io.stave.service.Namespace;
 import io.stave.service.ServiceException;
 import java.util.ArrayList;
 import java.util.Base64;
+import java.util.HexFormat;
 import java.util.List;
 import java.util.Random;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
 /** What users write is read as they mean it, or refused: batches, URLs, ranges, tags. Each failure names its seed. */
@@ -287,5 +289,17 @@ class ParsersTest {
         for (long seed = 0; seed < SEEDS; seed++) {
             Shape unused = Shape.of(octets + junk(new Random(seed)));
         }
+    }
+
+    /** Who sends another request under the same name has to hear of it, and not the answer to the first. */
+    @Test
+    void requestsWithTheSameNameAreToldApartByEachOfTheirParts() {
+        List<byte[]> digests = Stream.of(List.of("a", "bc"), List.of("ab", "c"), List.of("abc", ""))
+                .map(parts -> parts.stream().map(part -> part.getBytes(UTF_8)).toArray(byte[][]::new))
+                .map(parts -> ValueWriter.idempotency(Namespace.DEFAULT, "name", "PUT", parts)
+                        .digest())
+                .toList();
+        assertEquals(
+                3, digests.stream().map(HexFormat.of()::formatHex).distinct().count());
     }
 }

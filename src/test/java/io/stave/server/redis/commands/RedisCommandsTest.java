@@ -232,6 +232,8 @@ class RedisCommandsTest {
             found.addAll(List.of(reply).subList(1, reply.length));
         } while (!cursor.equals("0"));
         assertEquals(keys, found);
+        String elsewhere = client.call("SCAN", "0", "COUNT", "10").replaceAll("\\[|,.*", "");
+        client.play("SELECT 5 => +OK\nSCAN " + elsewhere + " => -ERR invalid cursor*\nSELECT 0 => +OK\n");
         client.play("""
                 KEYS key9? => [key90, key91, key92, key93, key94]
                 KEYS *[12]1 => [key11, key21]
@@ -294,6 +296,16 @@ class RedisCommandsTest {
                 SET c 2 => +QUEUED
                 EXEC => nil[]
                 GET c => 1
+                WATCH new => +OK
+                SET new 1 => +OK
+                WATCH new => +OK
+                MULTI => +OK
+                EXEC => nil[]
+                WATCH c => +OK
+                SET c 3 => +OK
+                WATCH c => +OK
+                MULTI => +OK
+                EXEC => nil[]
                 WATCH c => +OK
                 SET c 3 => +OK
                 UNWATCH => +OK
@@ -352,6 +364,10 @@ class RedisCommandsTest {
                 CLIENT INFO => id=*
                 CLIENT LIST => id=*
                 CLIENT MAINT_NOTIFICATIONS ON => -ERR unknown subcommand 'MAINT_NOTIFICATIONS'. Try CLIENT HELP.
+                CLIENT HELP => [+CLIENT <subcommand>*
+                OBJECT help => [+OBJECT <subcommand>*
+                MEMORY HELP => [+MEMORY <subcommand>*
+                CLIENT HELP me => -ERR unknown subcommand*
                 CLIENT TRACKING ON => -ERR unknown subcommand*
                 CLIENT SETNAME a\tb => -ERR Client names cannot contain*
                 AUTH secret => -ERR AUTH <password> called without any password configured*

@@ -1,0 +1,161 @@
+package io.stave.crash;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.SplittableRandom;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/** A node of a {@link TestCluster}: its disk, and the process of its server if there was one. */
+final class TestNode {
+    final Path directory;
+    final @Nullable Volume volume;
+
+    /** Of the release that it runs from its next start on. */
+    String classPath;
+
+    /** The address of the node whose place it takes when it joins; empty if none. */
+    String replaces = "";
+
+    /** Whether nobody starts it before all is healed. */
+    volatile boolean isLost;
+
+    volatile @Nullable Jvm process;
+    private volatile boolean paused;
+
+    TestNode(Path directory, @Nullable Volume volume, String classPath) {
+        this.directory = directory;
+        this.volume = volume;
+        this.classPath = classPath;
+    }
+
+    private Path disk() {
+        return volume == null ? directory : volume.path();
+    }
+
+    Path data() {
+        return disk().resolve("data");
+    }
+
+    private Path filler() {
+        return disk().resolve("filler");
+    }
+
+    private Path copied() {
+        return disk().resolve("copy");
+    }
+
+    /** Where a test speaks to the rules that the server obeys; see {@link Switches} and {@link Steps}. */
+    Path switches() {
+        return directory.resolve("switches");
+    }
+
+    /** Has a rule of {@code cluster.btm} strike; see {@link Switches}. */
+    void turnOn(String name, long value) throws IOException {
+        Path unused = Files.writeString(switches().resolve(name), String.valueOf(value));
+    }
+
+    void turnOff(String... names) throws IOException {
+        for (String name : names) {
+            Files.deleteIfExists(switches().resolve(name));
+        }
+    }
+
+    /** Whether there is a process, which may be paused. */
+    boolean isAlive() {
+        return process != null && process.isAlive();
+    }
+
+    boolean runs() {
+        return isAlive() && !paused;
+    }
+
+    void pause() throws IOException, InterruptedException {
+        if (isAlive()) {
+            process.pause();
+            paused = true;
+        }
+    }
+
+    void resume() throws IOException, InterruptedException {
+        if (paused && process != null) {
+            process.resume();
+        }
+        paused = false;
+    }
+
+    /** Ends whatever was done to it, but does not start it. */
+    void heal() throws IOException, InterruptedException {
+        turnOff(Switches.NAMES.toArray(String[]::new));
+        empty();
+        resume();
+        isLost = false;
+    }
+
+    /** Takes all the space that its disk has left. */
+    void fill() throws IOException {
+        Volume.crowd(filler());
+    }
+
+    /** Gives that space back. */
+    void empty() throws IOException {
+        Files.deleteIfExists(filler());
+    }
+
+    /** Deletes all that it has; it does not run. */
+    void wipe() throws IOException {
+        delete(data());
+    }
+
+    private static void delete(Path directory) throws IOException {
+        if (Files.exists(directory)) {
+            Scratch.deleteAll(directory);
+        }
+    }
+
+    /** Keeps a copy of all that it has; it does not run. */
+    void copy() throws IOException, InterruptedException {
+        delete(copied());
+        String command = "cp -a '" + data() + "' '" + copied() + "' && sync -f '" + copied() + "'";
+        int exit = new ProcessBuilder("sh", "-c", command).inheritIO().start().waitFor();
+        if (exit != 0) {
+            throw new IOException(command + ": exit " + exit);
+        }
+    }
+
+    boolean hasCopy() {
+        return Files.exists(copied());
+    }
+
+    /** Has it go back to its copy; it does not run. */
+    void putBack() throws IOException {
+        wipe();
+        Path unused = Files.move(copied(), data());
+    }
+
+    /** Changes a bit in one of its files; it does not run. */
+    void damage(SplittableRandom random) throws IOException {
+        List<Path> files;
+        try (Stream<Path> all = Files.walk(data())) {
+            files = all.filter(
+                            file -> Files.isRegularFile(file) && file.toFile().length() > 0)
+                    .sorted()
+                    .toList();
+        }
+        Path file = files.get(random.nextInt(files.size()));
+        byte[] bytes = Files.readAllBytes(file);
+        int place = random.nextInt(bytes.length);
+        bytes[place] ^= (byte) (1 << random.nextInt(8));
+        Path unused = Files.write(file, bytes);
+        System.out.println("damaged byte " + place + " of " + file);
+    }
+
+    /** Adds what the server has said to a file, which a later one adds to. */
+    void keepOutput() throws IOException {
+        Path log = directory.resolve("output");
+        String before = Files.exists(log) ? Files.readString(log) : "";
+        Path unused = Files.writeString(log, before + process.output() + "\n\n");
+    }
+}

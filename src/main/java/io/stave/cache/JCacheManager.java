@@ -1,0 +1,206 @@
+package io.stave.cache;
+
+import io.stave.Stave;
+import java.net.URI;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Properties;
+import java.util.TreeMap;
+import javax.cache.Cache;
+import javax.cache.CacheException;
+import javax.cache.CacheManager;
+import javax.cache.configuration.CompleteConfiguration;
+import javax.cache.configuration.Configuration;
+import javax.cache.configuration.MutableConfiguration;
+import javax.cache.spi.CachingProvider;
+import org.jspecify.annotations.Nullable;
+
+/** The caches in one store, which is open from the first one on. */
+final class JCacheManager implements CacheManager {
+    private final JCacheProvider provider;
+    private final URI uri;
+    private final ClassLoader loader;
+    private final Properties properties;
+
+    // Guarded by this.
+    private final Map<String, JCache<?, ?>> caches = new TreeMap<>();
+    private @Nullable Stave store;
+    private boolean closed;
+
+    JCacheManager(JCacheProvider provider, URI uri, ClassLoader loader, Properties properties) {
+        this.provider = provider;
+        this.uri = uri;
+        this.loader = loader;
+        this.properties = properties;
+    }
+
+    private void ensureOpen() {
+        if (closed) {
+            throw new IllegalStateException("this manager of caches is closed");
+        }
+    }
+
+    @Override
+    public synchronized <K, V, C extends Configuration<K, V>> Cache<K, V> createCache(String name, C configuration) {
+        ensureOpen();
+        Objects.requireNonNull(name, "name");
+        MutableConfiguration<K, V> copy = copy(Objects.requireNonNull(configuration, "configuration"));
+        if (!copy.isStoreByValue()) {
+            throw new UnsupportedOperationException("a cache in a store keeps values, not references");
+        }
+        if (caches.containsKey(name)) {
+            throw new CacheException("there is a cache " + name + " already");
+        }
+        CacheOptions options = options(name);
+        options = options.classes(options.classes() + ";" + copy.getKeyType().getName() + ";"
+                + copy.getValueType().getName());
+        JCache<K, V> cache =
+                new JCache<>(this, name, copy, new CacheSpace(store(), "cache/" + name, options.maxBytes()), options);
+        caches.put(name, cache);
+        return cache;
+    }
+
+    private Stave store() {
+        if (store == null) {
+            try {
+                store = Stave.open(uri.getScheme() == null ? Path.of(uri.getPath()) : Path.of(uri));
+            } catch (RuntimeException e) {
+                throw new CacheException("cannot open the store of the caches in " + uri + ": " + e.getMessage(), e);
+            }
+        }
+        return store;
+    }
+
+    static <K, V> MutableConfiguration<K, V> copy(Configuration<K, V> from) {
+        return from instanceof CompleteConfiguration<K, V> complete
+                ? new MutableConfiguration<>(complete)
+                : new MutableConfiguration<K, V>()
+                        .setTypes(from.getKeyType(), from.getValueType())
+                        .setStoreByValue(from.isStoreByValue());
+    }
+
+    private CacheOptions options(String cache) {
+        CacheOptions options = CacheOptions.defaults().classes(property(cache, "classes", ""));
+        String maxBytes = property(cache, "maxBytes", "");
+        String timeToLive = property(cache, "timeToLive", "");
+        options = maxBytes.isEmpty() ? options : options.maxBytes(Long.parseLong(maxBytes));
+        return timeToLive.isEmpty() ? options : options.timeToLive(Duration.parse(timeToLive));
+    }
+
+    private String property(String cache, String name, String other) {
+        String common = properties.getProperty(name, System.getProperty("stave.cache." + name, other));
+        return properties.getProperty(cache + "." + name, common);
+    }
+
+    @Override
+    @SuppressWarnings("unchecked")
+    public synchronized <K, V> @Nullable Cache<K, V> getCache(String name, Class<K> keyType, Class<V> valueType) {
+        Objects.requireNonNull(keyType, "keyType");
+        Objects.requireNonNull(valueType, "valueType");
+        JCache<K, V> cache = (JCache<K, V>) getCache(name);
+        if (cache != null) {
+            Configuration<K, V> types = cache.configuration;
+            if (!types.getKeyType().equals(keyType) || !types.getValueType().equals(valueType)) {
+                throw new ClassCastException("the cache " + name + " has keys of " + types.getKeyType()
+                        + " and values of " + types.getValueType());
+            }
+        }
+        return cache;
+    }
+
+    @Override
+    @SuppressWarnings("unchecked")
+    public synchronized <K, V> @Nullable Cache<K, V> getCache(String name) {
+        ensureOpen();
+        return (Cache<K, V>) caches.get(Objects.requireNonNull(name, "name"));
+    }
+
+    @Override
+    public synchronized Iterable<String> getCacheNames() {
+        ensureOpen();
+        return List.copyOf(caches.keySet());
+    }
+
+    @Override
+    public synchronized void destroyCache(String name) {
+        ensureOpen();
+        JCache<?, ?> cache = caches.get(Objects.requireNonNull(name, "name"));
+        if (cache != null) {
+            cache.clear();
+            cache.close();
+        }
+    }
+
+    synchronized void closed(JCache<?, ?> cache) {
+        boolean unused = caches.remove(cache.getName(), cache);
+    }
+
+    @Override
+    public synchronized void enableManagement(String name, boolean enabled) {
+        ensureOpen();
+        JCache<?, ?> cache = caches.get(Objects.requireNonNull(name, "name"));
+        if (cache != null) {
+            cache.enableManagement(enabled);
+        }
+    }
+
+    @Override
+    public synchronized void enableStatistics(String name, boolean enabled) {
+        ensureOpen();
+        JCache<?, ?> cache = caches.get(Objects.requireNonNull(name, "name"));
+        if (cache != null) {
+            cache.enableStatistics(enabled);
+        }
+    }
+
+    @Override
+    public void close() {
+        synchronized (this) {
+            if (closed) {
+                return;
+            }
+            List.copyOf(caches.values()).forEach(JCache::close);
+            closed = true;
+            if (store != null) {
+                store.close();
+            }
+        }
+        provider.closed(this);
+    }
+
+    @Override
+    public synchronized boolean isClosed() {
+        return closed;
+    }
+
+    @Override
+    public CachingProvider getCachingProvider() {
+        return provider;
+    }
+
+    @Override
+    public URI getURI() {
+        return uri;
+    }
+
+    @Override
+    public ClassLoader getClassLoader() {
+        return loader;
+    }
+
+    @Override
+    public Properties getProperties() {
+        return properties;
+    }
+
+    @Override
+    public <T> T unwrap(Class<T> type) {
+        if (type.isInstance(this)) {
+            return type.cast(this);
+        }
+        throw new IllegalArgumentException("this manager of caches is no " + type.getName());
+    }
+}

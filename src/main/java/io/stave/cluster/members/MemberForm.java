@@ -1,0 +1,76 @@
+package io.stave.cluster.members;
+
+import com.google.protobuf.Struct;
+import io.stave.cluster.wire.Control;
+import io.stave.cluster.wire.Fields;
+import io.stave.service.MemberState;
+import io.stave.service.MemberState.Data;
+
+/** The state of a member as fields of a {@link Control} request. */
+final class MemberForm {
+
+    private MemberForm() {}
+
+    static Struct encode(MemberState state) {
+        return Fields.of(
+                "node", state.node(),
+                "answers", state.answers(),
+                "leads", state.leads(),
+                "term", state.term(),
+                "applied", state.applied(),
+                "behind", state.behind(),
+                "behindMillis", state.behindMillis(),
+                "clockMillis", state.clockMillis(),
+                "usedBytes", state.usedBytes(),
+                "freeBytes", state.freeBytes(),
+                "shortOfSpace", state.shortOfSpace(),
+                "data", state.data().name(),
+                "comparedAt", state.comparedAt(),
+                "problem", state.problem(),
+                "http", state.http(),
+                "redis", state.redis(),
+                "release", state.release(),
+                "replicas", state.replicas(),
+                "ledReplicas", state.ledReplicas(),
+                "handOffs", state.handOffs(),
+                "refusedHandOffs", state.refusedHandOffs(),
+                "region", state.region(),
+                "votes", state.votes());
+    }
+
+    static MemberState decode(Struct fields) {
+        return new MemberState(
+                Fields.text(fields, "node"),
+                Fields.isTrue(fields, "answers"),
+                Fields.isTrue(fields, "leads"),
+                Fields.number(fields, "term"),
+                Fields.number(fields, "applied"),
+                Fields.number(fields, "behind"),
+                Fields.number(fields, "behindMillis"),
+                Fields.number(fields, "clockMillis"),
+                Fields.number(fields, "usedBytes"),
+                Fields.number(fields, "freeBytes"),
+                Fields.isTrue(fields, "shortOfSpace"),
+                data(Fields.text(fields, "data")),
+                Fields.number(fields, "comparedAt"),
+                Fields.text(fields, "problem"),
+                Fields.text(fields, "http"),
+                Fields.text(fields, "redis"),
+                Fields.text(fields, "release"),
+                (int) Fields.number(fields, "replicas"),
+                (int) Fields.number(fields, "ledReplicas"),
+                (int) Fields.number(fields, "handOffs"),
+                (int) Fields.number(fields, "refusedHandOffs"),
+                Fields.text(fields, "region"),
+                !fields.containsFields("votes") || Fields.isTrue(fields, "votes"));
+    }
+
+    private static Data data(String name) {
+        for (Data data : Data.values()) {
+            if (data.name().equals(name)) {
+                return data;
+            }
+        }
+        return Data.NOT_COMPARED;
+    }
+}

@@ -1,0 +1,319 @@
+package io.stave.cluster.route;
+
+import com.alipay.sofa.jraft.entity.PeerId;
+import com.alipay.sofa.jraft.util.Endpoint;
+import com.google.protobuf.ByteString;
+import com.google.protobuf.UnsafeByteOperations;
+import io.stave.cluster.group.ClusterClock;
+import io.stave.cluster.group.Contact;
+import io.stave.cluster.group.Forms;
+import io.stave.cluster.group.GroupContext;
+import io.stave.cluster.group.NodeContext;
+import io.stave.cluster.group.Proposal;
+import io.stave.cluster.machine.Machine;
+import io.stave.replica.form.Answer;
+import io.stave.replica.form.TransactionForm;
+import io.stave.service.ServiceException;
+import io.stave.service.ServiceException.Reason;
+import io.stave.service.Times;
+import io.stave.service.Transaction;
+import io.stave.service.Transaction.Outcome;
+import java.io.DataInputStream;
+import java.io.IOException;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Brings transactions to whichever node leads a group, which may be this one, and waits while nobody does. There a
+ * {@link LeaderService} takes them.
+ */
+public final class LeaderClient {
+
+    /** Longer entries would hold up heartbeats. Values that are longer come in chunks. */
+    private static final int LONGEST_ENTRY = 4 << 20;
+
+    /** So many bytes of transactions may wait here: as much as requests may have in memory. */
+    private static final long MOST_WAITING =
+            Math.min(64L << 20, Runtime.getRuntime().maxMemory() / 4);
+
+    private static final int OVERHEAD = 512;
+
+    private static final int PATIENCE_SECONDS = 10;
+
+    /** For so long one answer is waited for if the write may be sent again. */
+    private static final int SHORT_PATIENCE_MILLIS = 3_000;
+
+    /** So soon such a write has to be with the leader, or nobody takes it: clocks agree to less than the other time. */
+    private static final int ON_ITS_WAY_MILLIS = 2_000;
+
+    private static final int CLOCKS_DIFFER_MILLIS = 500;
+
+    /** What a leader says of what it does not give to the log, though it leads, or what its log does not apply. */
+    private static final Set<Reason> NOT_TAKEN =
+            Set.of(Reason.BUSY, Reason.DISK_FULL, Reason.QUOTA_EXCEEDED, Reason.MOVED);
+
+    private final ShardClient client;
+    private final NodeContext node;
+    private final Machine machine;
+    private final ClusterClock clock;
+    private final Contact contact;
+    private final Supplier<@Nullable PeerId> leads;
+    private final @Nullable LeaderService here;
+    private final AtomicLong waiting = new AtomicLong();
+
+    /**
+     * Creates it.
+     *
+     * @param client asks other nodes about this group
+     * @param node what all groups on this node share
+     * @param leads says who leads, as far as is known
+     * @param here takes transactions when this node leads; null if it is not in the group
+     */
+    public LeaderClient(
+            ShardClient client, NodeContext node, Supplier<@Nullable PeerId> leads, @Nullable LeaderService here) {
+        this.client = client;
+        this.node = node;
+        this.machine = node.machine();
+        this.clock = node.clock();
+        this.contact = node.handOffs().contact(client.group());
+        this.leads = leads;
+        this.here = here;
+    }
+
+    /** Has a transaction applied once, or not at all, or says that nobody knows. */
+    public CompletableFuture<Outcome> execute(Transaction transaction) {
+        return execute(transaction, Deadline.ofRequest(machine));
+    }
+
+    CompletableFuture<Outcome> execute(Transaction transaction, Deadline deadline) {
+        return execute(transaction, false, deadline);
+    }
+
+    /**
+     * Has a write applied that the caller takes itself if the group cannot be reached: this fails then, and nobody
+     * applies the write any more, whatever the network still brings. As it depends on nothing, it is sent again where
+     * nobody knows what became of it.
+     */
+    CompletableFuture<Outcome> executeOrGiveUp(Transaction write, Deadline deadline) {
+        return execute(write, true, deadline);
+    }
+
+    /** {@return the same as all nodes can read it} */
+    private Transaction readable(Transaction transaction) {
+        if (node.forms().has(Forms.HASHES)) {
+            return transaction;
+        }
+        Transaction known = transaction.ofStrings();
+        return node.forms().has(Forms.LIFETIMES) ? known : known.at(new Times(clock.millis(), 0));
+    }
+
+    private CompletableFuture<Outcome> execute(Transaction transaction, boolean givesUp, Deadline deadline) {
+        Transaction sent;
+        try {
+            sent = readable(transaction);
+        } catch (ServiceException e) {
+            return CompletableFuture.failedFuture(e);
+        }
+        byte[] entry = TransactionForm.encode(sent);
+        ServiceException tooLong = tooLong(entry);
+        if (tooLong != null) {
+            return CompletableFuture.failedFuture(tooLong);
+        }
+        long bytes = entry.length + OVERHEAD;
+        if (waiting.addAndGet(bytes) > MOST_WAITING) {
+            waiting.addAndGet(-bytes);
+            return refused(
+                    Reason.BUSY, "more writes arrive than the cluster takes; nothing was written, try again soon");
+        }
+        CompletableFuture<Outcome> done = new CompletableFuture<>();
+        AtomicReference<@Nullable Answer> unknown = new AtomicReference<>();
+        boolean mayBeRepeated = givesUp || transaction.mayBeRepeated();
+        AtomicLong underWay = new AtomicLong();
+        var unused = untilLed(deadline, () -> {
+                    byte[] next = unknown.get() == null ? entry : entry.clone();
+                    long until = clock.millis() + ON_ITS_WAY_MILLIS;
+                    if (givesUp) {
+                        if (contact.isLost()) {
+                            return refused(Reason.UNAVAILABLE, GroupContext.title(client.group()) + " is out of reach");
+                        }
+                        TransactionForm.expire(next, until);
+                    }
+                    return append(next, sent, givesUp ? SHORT_PATIENCE_MILLIS : PATIENCE_SECONDS * 1_000)
+                            .thenApply(answer -> {
+                                if (answer == null || !mayBeRepeated || !isUnknown(answer)) {
+                                    return answer;
+                                }
+                                unknown.set(answer); // and a log may have these bytes, which must not change any more
+                                underWay.set(until);
+                                return null;
+                            });
+                })
+                .whenComplete((answer, failure) -> {
+                    waiting.addAndGet(-bytes);
+                    Answer earlier = unknown.get();
+                    Answer known = answer == null || earlier != null && isUnjudged(answer) ? earlier : answer;
+                    if (known == null) {
+                        done.completeExceptionally(failure);
+                    } else if (known.refusal() != null) {
+                        long left = givesUp ? underWay.get() + CLOCKS_DIFFER_MILLIS - clock.millis() : 0;
+                        after(left, () -> done.completeExceptionally(known.refusal()));
+                    } else {
+                        done.complete(known.get());
+                    }
+                });
+        return done;
+    }
+
+    private void after(long millis, Runnable step) {
+        if (millis > 0) {
+            machine.after(millis, step);
+        } else {
+            step.run();
+        }
+    }
+
+    private static Answer unknown(Throwable failure) {
+        return Answer.refused(
+                Proposal.unknown(String.valueOf(ServiceException.cause(failure).getMessage())));
+    }
+
+    private static boolean isUnknown(Answer answer) {
+        ServiceException refusal = answer.refusal();
+        return refusal != null && refusal.reason() == Reason.OUTCOME_UNKNOWN;
+    }
+
+    /** Whether the leader did not take a transaction, which says nothing of when it was sent before. */
+    private static boolean isUnjudged(Answer answer) {
+        ServiceException refusal = answer.refusal();
+        return refusal != null && NOT_TAKEN.contains(refusal.reason());
+    }
+
+    /** Why an encoded transaction is longer than what nodes send each other; null if it is not. */
+    static @Nullable ServiceException tooLong(byte[] transaction) {
+        return transaction.length <= LONGEST_ENTRY
+                ? null
+                : new ServiceException(
+                        Reason.VALUE_TOO_LONG,
+                        "a cluster takes at most " + LONGEST_ENTRY + " bytes in one transaction, and this has "
+                                + transaction.length + "; send less at a time");
+    }
+
+    private static <T> CompletableFuture<T> refused(Reason reason, String message) {
+        return CompletableFuture.failedFuture(new ServiceException(reason, message));
+    }
+
+    /** Whether the group can be reached. */
+    Contact contact() {
+        return contact;
+    }
+
+    /** Finds that out, if somebody wants to know. To be called once a second. */
+    void checkContact() {
+        if (!contact.isDue()) {
+            return;
+        }
+        long now = contact.now();
+        try {
+            var unused = answers().thenAccept(answered -> {
+                if (answered) {
+                    contact.heard(now);
+                }
+            });
+        } catch (ServiceException e) {
+            // This node was removed or stopped, and asks nobody.
+        }
+    }
+
+    /** Whether the leader can say that it still leads. How far this node has come with the log does not matter. */
+    private CompletableFuture<Boolean> answers() {
+        PeerId leader = leads.get();
+        if (leader == null) {
+            return CompletableFuture.completedFuture(false);
+        }
+        return here != null && here.isAt(leader) ? here.isUpToDate() : client.isUpToDate(leader);
+    }
+
+    /** Tries something again while it completes with null, for nobody leads, or the leader was not reached. */
+    <T> CompletableFuture<T> untilLed(Deadline deadline, Supplier<CompletableFuture<@Nullable T>> attempt) {
+        return Retry.until(deadline.within(contact.patienceMillis()), attempt, () -> {
+            contact.missed();
+            return new ServiceException(Reason.UNAVAILABLE, problem() + "; nothing was written");
+        });
+    }
+
+    /** Why nobody answers for the group, if it is so. */
+    String problem() {
+        String group = GroupContext.title(client.group());
+        try {
+            PeerId leader = leads.get();
+            return leader == null || here != null && here.isAt(leader)
+                    ? "no node leads " + group + ": a majority has to be up and connected"
+                    : leader.getEndpoint() + ", which leads " + group + ", does not answer this node";
+        } catch (ServiceException e) {
+            return String.valueOf(e.getMessage()); // This node was removed or stopped.
+        }
+    }
+
+    private CompletableFuture<@Nullable Answer> append(byte[] entry, Transaction transaction, long millis) {
+        PeerId leader = leads.get();
+        if (leader == null) {
+            return CompletableFuture.completedFuture(null);
+        }
+        CompletableFuture<@Nullable Answer> answer;
+        try {
+            answer = here != null && here.isAt(leader)
+                    ? here.take(entry, transaction)
+                    : pass(leader.getEndpoint(), entry, transaction, millis);
+        } catch (OutOfMemoryError e) { // and it may be on its way
+            answer = CompletableFuture.failedFuture(e);
+        }
+        machine.limit(answer, millis, Answer.refused(Proposal.unknown("no answer in " + millis / 1_000 + " s")));
+        return answer.exceptionally(LeaderClient::unknown);
+    }
+
+    /** Has another node append a transaction. */
+    private CompletableFuture<@Nullable Answer> pass(
+            Endpoint leader, byte[] entry, Transaction transaction, long millis) {
+        ByteString request = UnsafeByteOperations.unsafeWrap(entry);
+        return client.ask(leader, ShardClient.WRITE, request, millis, !transaction.hasTimes())
+                .thenApply(LeaderClient::decode)
+                .exceptionallyCompose(failure -> {
+                    ByteString late = ShardClient.late(failure);
+                    return late == null
+                            ? CompletableFuture.failedFuture(failure)
+                            : renew(transaction, decode(late), millis);
+                });
+    }
+
+    /** Makes up for the part of a lifetime that was over before the answer was here. */
+    private CompletableFuture<@Nullable Answer> renew(Transaction transaction, @Nullable Answer late, long millis) {
+        Outcome outcome = late == null ? null : late.outcome();
+        Renewal renewal = outcome == null ? null : Renewal.of(transaction, outcome);
+        if (renewal == null) {
+            return CompletableFuture.completedFuture(late);
+        }
+        return append(TransactionForm.encode(renewal.transaction()), renewal.transaction(), millis)
+                .thenApply(answer -> {
+                    Outcome renewed = answer == null || answer.outcome() == null ? null : answer.outcome();
+                    Outcome whole = renewed == null ? null : renewal.outcome(renewed);
+                    return whole != null
+                            ? Answer.of(whole)
+                            : Answer.refused(Proposal.unknown("its answer came late, and the key may have expired"));
+                });
+    }
+
+    private static @Nullable Answer decode(ByteString reply) {
+        if (reply.isEmpty()) {
+            return null;
+        }
+        try (DataInputStream in = new DataInputStream(reply.newInput())) {
+            return Answer.decode(in);
+        } catch (IOException e) {
+            return Answer.refused(Proposal.unknown(String.valueOf(e.getMessage())));
+        }
+    }
+}

@@ -1,0 +1,105 @@
+package io.stave.engine;
+
+import io.stave.StaveException;
+import io.stave.engine.changes.ChangeSource;
+import io.stave.engine.common.BackgroundErrorHandler;
+import io.stave.engine.common.ChangeSignal;
+import io.stave.engine.common.StoreLog;
+import io.stave.engine.log.ActiveLog;
+import io.stave.engine.read.ReadPath;
+import io.stave.engine.segments.ChangeRetention;
+import io.stave.engine.segments.ManifestEditor;
+import io.stave.segment.Segment;
+import io.stave.segment.SegmentAppender;
+import io.stave.segment.SegmentHeader;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.function.LongSupplier;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/** The changes of a store that this process writes. */
+final class OwnChanges implements ChangeSource {
+
+    private final ReadPath reads;
+    private final LongSupplier published;
+    private final ActiveLog log;
+    private final ManifestEditor manifestEditor;
+    private final ChangeRetention retention;
+    private final ChangeSignal news;
+    private final BackgroundErrorHandler health;
+    private final StoreLog storeLog;
+
+    /** The changes of a store in which everything up to {@code published} is visible. */
+    OwnChanges(
+            ReadPath reads,
+            LongSupplier published,
+            ActiveLog log,
+            ManifestEditor manifestEditor,
+            ChangeSignal news,
+            BackgroundErrorHandler health) {
+        this.reads = reads;
+        this.published = published;
+        this.log = log;
+        this.manifestEditor = manifestEditor;
+        this.retention = manifestEditor.retention();
+        this.news = news;
+        this.health = health;
+        this.storeLog = new StoreLog(reads.directory().path());
+    }
+
+    @Override
+    public void follow() {
+        if (retention.follow(published.getAsLong())) {
+            try {
+                manifestEditor.noteFollowed();
+            } catch (StaveException e) {
+                // Only a cursor that outlives this process may be refused for it.
+                health.notReported(e);
+                storeLog.debug("the MANIFEST does not say that somebody follows the store", e);
+            }
+        }
+    }
+
+    @Override
+    public Moment now() {
+        long version = published.getAsLong(); // first, so that everything up to here is in the segments below
+        List<Part> parts = new ArrayList<>();
+        for (Segment segment : reads.segments()) {
+            Part part = part(segment);
+            parts.add(part);
+            if (part.sealed()) {
+                version = Math.max(version, segment.maxSequence()); // everything was published before it was sealed
+            }
+        }
+        return new Moment(version, parts);
+    }
+
+    private Part part(Segment segment) {
+        if (segment.state() != Segment.State.SEALED) {
+            for (SegmentAppender appender : log.unsealed()) {
+                if (appender.segment() == segment) {
+                    return new Part(segment, false, appender.forced());
+                }
+            }
+        }
+        // It may have been sealed meanwhile. If not, it was created just now, and nothing in it is published.
+        boolean sealed = segment.state() == Segment.State.SEALED;
+        return new Part(segment, sealed, sealed ? segment.length() : SegmentHeader.LENGTH);
+    }
+
+    @Override
+    public long from() {
+        return retention.from();
+    }
+
+    @Override
+    public long newest() {
+        return published.getAsLong();
+    }
+
+    @Override
+    public <T> @Nullable T await(Supplier<@Nullable T> look, long nanos) {
+        return news.await(look, nanos);
+    }
+}

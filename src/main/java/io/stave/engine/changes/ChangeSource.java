@@ -1,0 +1,46 @@
+package io.stave.engine.changes;
+
+import io.stave.segment.Segment;
+import java.util.List;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/** The store whose changes are shown: one that is open here, or one that another process writes. Thread-safe. */
+public interface ChangeSource {
+
+    /**
+     * All that is durable at some moment.
+     *
+     * @param version what is newer does not count, though it may lie in a part that is not sealed
+     * @param parts the segments
+     */
+    record Moment(long version, List<Part> parts) {}
+
+    /**
+     * A segment.
+     *
+     * @param sealed whether it never changes again, and has nothing newer than the moment
+     * @param end where to stop reading
+     */
+    record Part(Segment segment, boolean sealed, long end) {}
+
+    /** Somebody follows the store. To be called now and then, so that merges keep deletes. */
+    void follow();
+
+    /** Whether deletes are shown. */
+    default boolean hasDeletes() {
+        return true;
+    }
+
+    /** Returns the present moment. */
+    Moment now();
+
+    /** Behind this version no change is missing in the moments that were returned before this call. */
+    long from();
+
+    /** The largest version that a reader can have seen, as far as this store knows. */
+    long newest();
+
+    /** Calls {@code look} now and after each change, as {@link io.stave.engine.common.ChangeSignal#await} does. */
+    <T> @Nullable T await(Supplier<@Nullable T> look, long nanos);
+}

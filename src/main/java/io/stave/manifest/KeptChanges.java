@@ -1,0 +1,22 @@
+package io.stave.manifest;
+
+import java.util.List;
+
+/**
+ * What a store keeps for those who follow its changes. One that nobody follows has none.
+ *
+ * @param from merges have dropped deletes and expired values up to this sequence at most: behind it no change is
+ *     missing
+ * @param followed when somebody has followed the store last, in epoch milliseconds
+ * @param marks tell how old records are; the oldest first
+ */
+public record KeptChanges(long from, long followed, List<Mark> marks) {
+
+    /** At {@code time}, in epoch milliseconds, all records up to {@code sequence} had been written, and no others. */
+    public record Mark(long time, long sequence) {}
+
+    /** Copies the list. */
+    public KeptChanges {
+        marks = List.copyOf(marks);
+    }
+}

@@ -1,0 +1,137 @@
+package io.stave.replica;
+
+import io.stave.Change;
+import io.stave.Changes;
+import io.stave.Stave;
+import io.stave.replica.feed.KeyChange;
+import io.stave.replica.feed.Watchers;
+import io.stave.replica.form.StoredForm;
+import io.stave.service.Key;
+import io.stave.service.Value;
+import java.nio.ByteBuffer;
+import java.time.Duration;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Reads the changes of a replica from its disk, in the order of the log: the values that were put, and what the log had
+ * noted of deletes and of values that expire. Not thread-safe.
+ */
+final class StoredChanges {
+
+    private final Stave store;
+    private final Changes.Cursor puts;
+    private final Changes.Cursor notes;
+
+    /** Up to this version of the log all is known. */
+    private long reached;
+
+    private @Nullable Found put;
+    private @Nullable Found note;
+
+    /** A change, and the sequence of the record that says so. */
+    private record Found(long sequence, KeyChange change) {}
+
+    /**
+     * Begins behind a version of the log.
+     *
+     * @param prefix what the keys begin with in the store
+     * @param sequence of the store, behind which everything newer is
+     */
+    StoredChanges(Stave store, byte[] prefix, long version, long sequence) {
+        this.store = store;
+        this.puts = store.changes(prefix).putsOnly().after(sequence);
+        this.notes = store.changes(Key.lastWrites(prefix)).putsOnly().after(sequence);
+        this.reached = version;
+    }
+
+    /** Whether the replica still has the store that this reads. */
+    boolean isOf(Stave present) {
+        return store == present;
+    }
+
+    long reached() {
+        return reached;
+    }
+
+    /**
+     * Reads some changes, and more than {@code limit} only if they have one version.
+     *
+     * @param applied everything up to this version of the log is in the store, and forced
+     * @param now by the time of the log
+     */
+    void next(int limit, long applied, long now, List<KeyChange> into) {
+        long last = reached;
+        long bytes = 0;
+        while (true) {
+            put = put == null ? nextPut() : put;
+            note = note == null ? nextNote(now) : note;
+            // By the store's sequence, for the log has one version for all of a transaction.
+            boolean isPut = note == null || put != null && put.sequence < note.sequence;
+            Found found = isPut ? put : note;
+            if (found == null || found.change.place() > applied) {
+                reached = Math.max(reached, applied);
+                return;
+            }
+            if ((into.size() >= limit || bytes > Watchers.MOST_BYTES) && found.change.place() > last) {
+                reached = last;
+                return;
+            }
+            into.add(found.change);
+            last = found.change.place();
+            bytes += found.change.bytes();
+            if (isPut) {
+                put = null;
+            } else {
+                note = null;
+            }
+        }
+    }
+
+    private @Nullable Found nextPut() {
+        for (Change change = puts.next(Duration.ZERO); change != null; change = puts.next(Duration.ZERO)) {
+            Key key = Key.ofStored(change.key());
+            byte[] stored = change.value();
+            if (stored != null && !key.isOfService()) { // without a value there is a newer one
+                Value value = StoredForm.decode(ByteBuffer.wrap(stored), change.version());
+                if (value.version() > reached) {
+                    return new Found(
+                            change.version(),
+                            new KeyChange(key, value.version(), value.version(), false, value.expiry()));
+                }
+            }
+        }
+        return null;
+    }
+
+    private @Nullable Found nextNote(long now) {
+        for (Change change = notes.next(Duration.ZERO); change != null; change = notes.next(Duration.ZERO)) {
+            byte[] stored = change.value();
+            if (stored != null) {
+                Value value = StoredForm.decode(ByteBuffer.wrap(stored), change.version());
+                if (value.version() > reached && isAbsent(value, now)) {
+                    Key key = Key.ofStored(change.key()).subject();
+                    return new Found(
+                            change.version(), new KeyChange(key, value.version(), value.version(), true, Value.NEVER));
+                }
+            }
+        }
+        return null;
+    }
+
+    /** What {@link #absentFrom} has written, read. */
+    private static boolean isAbsent(Value note, long now) {
+        if (note.bytes().length == 0) {
+            return true;
+        }
+        long from = ByteBuffer.wrap(note.bytes()).getLong();
+        return from != Value.NEVER && from <= now;
+    }
+
+    /** What a note says of a key that was written: when it is absent, unless it is written again. */
+    static byte[] absentFrom(@Nullable Value written) {
+        return written == null
+                ? new byte[0]
+                : ByteBuffer.allocate(Long.BYTES).putLong(written.expiry()).array();
+    }
+}

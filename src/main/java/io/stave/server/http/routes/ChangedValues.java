@@ -1,0 +1,59 @@
+package io.stave.server.http.routes;
+
+import io.stave.server.common.Shared;
+import io.stave.server.http.exchange.Exchange;
+import io.stave.server.http.exchange.MemoryQueue;
+import io.stave.service.ChangedKeys;
+import io.stave.service.ChangedKeys.Query;
+import io.stave.service.Value;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.ObjLongConsumer;
+
+/** Reads changes with their values when there is memory: 1 MiB of them for an answer, or less where it is short. */
+final class ChangedValues {
+
+    private static final int ANSWER = Value.CHUNK_LENGTH;
+
+    /** As they are sent, and as some are read. */
+    private static final long MEMORY = ANSWER * (ValueJson.MEMORY_FACTOR + 8);
+
+    private static final int SHORT_ANSWER = ANSWER / 16;
+    private static final long LITTLE_MEMORY = 5L * ANSWER / 2;
+
+    private final Shared shared;
+    private final MemoryQueue memory;
+
+    ChangedValues(Shared shared, MemoryQueue memory) {
+        this.shared = shared;
+        this.memory = memory;
+    }
+
+    /**
+     * Reads what has changed already.
+     *
+     * @param next gets it, and how many bytes of the request's memory the values hold
+     */
+    void read(Exchange exchange, Query query, ObjLongConsumer<ChangedKeys> next) {
+        if (exchange.memory().take(MEMORY)) {
+            read(exchange, query.withValues(ANSWER), MEMORY, next);
+        } else {
+            memory.await(
+                    exchange, LITTLE_MEMORY, () -> read(exchange, query.withValues(SHORT_ANSWER), LITTLE_MEMORY, next));
+        }
+    }
+
+    private void read(Exchange exchange, Query query, long taken, ObjLongConsumer<ChangedKeys> next) {
+        CompletableFuture<ChangedKeys> answer = shared.service()
+                .changes(query)
+                .exceptionallyCompose(failure -> CompletableFuture.failedFuture(ChangeFeed.explain(failure)));
+        exchange.then(answer, changed -> {
+            long held = changed.changes().stream()
+                    .mapToLong(change -> change.value() == null
+                            ? 0
+                            : ValueJson.MEMORY_FACTOR * change.value().bytes().length)
+                    .sum();
+            exchange.memory().give(taken - held);
+            next.accept(changed, held);
+        });
+    }
+}

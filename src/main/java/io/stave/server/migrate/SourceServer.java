@@ -1,0 +1,298 @@
+package io.stave.server.migrate;
+
+import com.fasterxml.jackson.core.JsonParser;
+import com.fasterxml.jackson.core.JsonToken;
+import io.stave.cli.common.Json;
+import io.stave.server.http.routes.Representation;
+import io.stave.service.Hash;
+import io.stave.service.Namespace;
+import io.stave.service.Value;
+import io.stave.service.Value.Type;
+import java.io.IOException;
+import java.io.InputStream;
+import java.net.HttpURLConnection;
+import java.nio.charset.StandardCharsets;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.Base64;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Reads what a server has, or a cluster by any of its nodes. Each request is sent once: an {@link IOException} says
+ * that it may succeed later, and a {@link io.stave.cli.common.CommandException} that it will not.
+ */
+final class SourceServer {
+
+    private static final int ANSWER_MILLIS = 30_000;
+    private static final int TOO_MANY_REQUESTS = 429;
+    private static final int LEAST_ERROR_OF_SERVER = 500;
+
+    private final ServerClient server;
+
+    SourceServer(ServerClient server) {
+        this.server = server;
+    }
+
+    /**
+     * What the server says of a key.
+     *
+     * @param valueVersion that of the value, which may be newer than a change
+     * @param bytes of the value, in the form of its type; null if they are not there
+     * @param length of a value that is too long for the answer; -1 if there is none
+     */
+    record Entry(
+            byte[] key,
+            long version,
+            long valueVersion,
+            boolean deleted,
+            Type type,
+            byte @Nullable [] bytes,
+            long length,
+            @Nullable String contentType,
+            long expiry) {}
+
+    /**
+     * Some keys, or some changes.
+     *
+     * @param cursor where to go on; null behind the last key
+     * @param changes where the changes begin that are not in a list
+     * @param more whether there are other changes already
+     */
+    record Page(
+            List<Entry> entries,
+            @Nullable String cursor,
+            @Nullable String changes,
+            boolean more) {}
+
+    /** {@return the namespaces that have keys, as far as the token allows to read them} */
+    List<Namespace> namespaces() throws IOException {
+        List<Namespace> found = new ArrayList<>();
+        try (JsonParser json = Json.FACTORY.createParser(answer("/api/v1/namespaces"))) {
+            boolean inside = false;
+            for (JsonToken token = json.nextToken(); token != null; token = json.nextToken()) {
+                inside = token != JsonToken.END_ARRAY && (inside || token == JsonToken.START_ARRAY);
+                if (inside && token == JsonToken.VALUE_STRING) {
+                    found.add(Namespace.of(json.getText()));
+                }
+            }
+        }
+        return found;
+    }
+
+    /** {@return keys in order with their values: the first ones, or those behind a cursor} */
+    Page list(Namespace namespace, @Nullable String cursor, int limit) throws IOException {
+        return page(answer("/api/v1/keys?values=true&limit=" + limit + "&namespace=" + namespace
+                + (cursor == null ? "&changes=true" : "&cursor=" + cursor)));
+    }
+
+    /** {@return what has changed behind a cursor, as soon as there is something; null if the cursor is too old} */
+    @Nullable
+    Page changes(Namespace namespace, String after, int limit, long waitMillis) throws IOException {
+        HttpURLConnection connection = send("/api/v1/changes?values=true&limit=" + limit + "&namespace=" + namespace
+                + "&after=" + after + (waitMillis == 0 ? "" : "&wait=" + waitMillis + "ms"));
+        if (connection.getResponseCode() == HttpURLConnection.HTTP_GONE) {
+            read(connection.getErrorStream());
+            return null;
+        }
+        return page(answer(connection));
+    }
+
+    /** {@return a value of up to 1 MiB; null if there is none by now, or a longer one} */
+    @Nullable
+    Entry get(Namespace namespace, byte[] key) throws IOException {
+        HttpURLConnection connection = send("/api/v1/keys?namespace=" + namespace + "&key64=" + base64(key));
+        int status = connection.getResponseCode();
+        if (status == HttpURLConnection.HTTP_NOT_FOUND || status == HttpURLConnection.HTTP_NOT_ACCEPTABLE) {
+            read(connection.getErrorStream());
+            return null;
+        }
+        try (JsonParser json = Json.FACTORY.createParser(answer(connection))) {
+            JsonToken unused = json.nextToken();
+            return entry(json);
+        }
+    }
+
+    /** Takes the pieces of a long value, all of {@link Value#CHUNK_LENGTH} but the last. */
+    interface Pieces {
+        void add(byte[] piece);
+    }
+
+    /**
+     * Reads a long value. If the connection is lost, goes on where it was.
+     *
+     * @return false if the key does not have this value any more
+     */
+    boolean read(Namespace namespace, Entry wanted, Pieces pieces) throws IOException {
+        byte[] piece = new byte[Value.CHUNK_LENGTH];
+        int filled = 0;
+        long position = 0;
+        while (position < wanted.length) {
+            long before = position;
+            try {
+                HttpURLConnection connection =
+                        server.open("GET", "/kv/?namespace=" + namespace + "&key64=" + base64(wanted.key));
+                connection.setReadTimeout(ANSWER_MILLIS);
+                connection.setRequestProperty("If-Match", "\"" + wanted.valueVersion + "\"");
+                connection.setRequestProperty("Range", "bytes=" + position + "-");
+                server.connect(connection);
+                int status = connection.getResponseCode();
+                if (status == HttpURLConnection.HTTP_NOT_FOUND || status == HttpURLConnection.HTTP_PRECON_FAILED) {
+                    read(connection.getErrorStream());
+                    return false;
+                }
+                requireSuccess(connection);
+                if (status != HttpURLConnection.HTTP_PARTIAL) {
+                    throw new IOException("what answers does not know ranges, and may be no Stave server");
+                }
+                try (InputStream in = connection.getInputStream()) {
+                    int count = in.read(piece, filled, piece.length - filled);
+                    while (count > 0) {
+                        filled += count;
+                        position += count;
+                        if (filled == piece.length || position == wanted.length) {
+                            pieces.add(Arrays.copyOf(piece, filled));
+                            filled = 0;
+                        }
+                        count = in.read(piece, filled, piece.length - filled);
+                    }
+                }
+            } catch (IOException e) {
+                if (position == before) {
+                    throw e;
+                }
+            }
+            if (position == before) {
+                throw new IOException("the server has ended its answer too early");
+            }
+        }
+        return true;
+    }
+
+    private static String base64(byte[] key) {
+        return Base64.getUrlEncoder().withoutPadding().encodeToString(key);
+    }
+
+    private HttpURLConnection send(String path) throws IOException {
+        HttpURLConnection connection = server.open("GET", path);
+        connection.setReadTimeout(ANSWER_MILLIS);
+        server.connect(connection);
+        return connection;
+    }
+
+    private byte[] answer(String path) throws IOException {
+        return answer(send(path));
+    }
+
+    private byte[] answer(HttpURLConnection connection) throws IOException {
+        requireSuccess(connection);
+        return read(connection.getInputStream());
+    }
+
+    private void requireSuccess(HttpURLConnection connection) throws IOException {
+        int status = connection.getResponseCode();
+        if (status >= HttpURLConnection.HTTP_BAD_REQUEST) {
+            RuntimeException refusal = server.refusal(status, read(connection.getErrorStream()));
+            if (status >= LEAST_ERROR_OF_SERVER || status == TOO_MANY_REQUESTS) {
+                throw new IOException(refusal.getMessage());
+            }
+            throw refusal;
+        }
+    }
+
+    /** To its end, so that the connection is used again. */
+    private static byte[] read(@Nullable InputStream answer) throws IOException {
+        if (answer == null) {
+            return new byte[0];
+        }
+        try (answer) {
+            return answer.readAllBytes();
+        }
+    }
+
+    private static Page page(byte[] answer) throws IOException {
+        List<Entry> entries = new ArrayList<>();
+        String cursor = null;
+        String changes = null;
+        boolean more = false;
+        try (JsonParser json = Json.FACTORY.createParser(answer)) {
+            JsonToken unused = json.nextToken();
+            while (json.nextToken() == JsonToken.FIELD_NAME) {
+                String name = json.currentName();
+                if (json.nextToken() == JsonToken.START_ARRAY) {
+                    while (json.nextToken() == JsonToken.START_OBJECT) {
+                        entries.add(entry(json));
+                    }
+                } else {
+                    switch (name) {
+                        case "cursor" -> cursor = json.getText();
+                        case "changes" -> changes = json.getText();
+                        case "more" -> more = json.getBooleanValue();
+                        default -> json.skipChildren();
+                    }
+                }
+            }
+        }
+        return new Page(entries, cursor, changes, more);
+    }
+
+    /** Reads an object that has begun, to its end. */
+    private static Entry entry(JsonParser json) throws IOException {
+        byte[] key = {};
+        long version = 0;
+        long valueVersion = 0;
+        boolean deleted = false;
+        byte[] bytes = null;
+        long length = -1;
+        List<Hash.Field> fields = null;
+        String contentType = null;
+        String contentEncoding = null;
+        long expiry = Value.NEVER;
+        while (json.nextToken() == JsonToken.FIELD_NAME) {
+            String name = json.currentName();
+            JsonToken unused = json.nextToken();
+            switch (name) {
+                case "key" -> key = json.getText().getBytes(StandardCharsets.UTF_8);
+                case "key64" -> key = Base64.getUrlDecoder().decode(json.getText());
+                case "version" -> version = json.getLongValue();
+                case "value_version" -> valueVersion = json.getLongValue();
+                case "deleted" -> deleted = json.getBooleanValue();
+                case "value" -> bytes = json.getBinaryValue();
+                case "length" -> length = json.getLongValue();
+                case "fields", "fields64" -> {
+                    fields = fields == null ? new ArrayList<>() : fields;
+                    addFields(json, name.equals("fields64"), fields);
+                }
+                case "content_type" -> contentType = json.getText();
+                case "content_encoding" -> contentEncoding = json.getText();
+                case "expires" -> expiry = Instant.parse(json.getText()).toEpochMilli();
+                default -> json.skipChildren();
+            }
+        }
+        return new Entry(
+                key,
+                version,
+                valueVersion == 0 ? version : valueVersion,
+                deleted,
+                fields == null ? Type.STRING : Type.HASH,
+                fields == null ? bytes : Hash.of(fields).bytes(),
+                length,
+                Representation.kept(contentType, contentEncoding),
+                expiry);
+    }
+
+    private static void addFields(JsonParser json, boolean base64, List<Hash.Field> into) throws IOException {
+        while (json.nextToken() == JsonToken.FIELD_NAME) {
+            String name = json.currentName();
+            String value = json.nextTextValue();
+            into.add(
+                    base64
+                            ? new Hash.Field(
+                                    Base64.getUrlDecoder().decode(name),
+                                    Base64.getUrlDecoder().decode(value))
+                            : new Hash.Field(
+                                    name.getBytes(StandardCharsets.UTF_8), value.getBytes(StandardCharsets.UTF_8)));
+        }
+    }
+}

@@ -1,0 +1,183 @@
+package io.stave.server.redis.channels;
+
+import io.stave.server.redis.channels.Subscriber.Push;
+import io.stave.server.redis.resp.Glob;
+import io.stave.service.KeyValueService;
+import io.stave.service.Message;
+import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
+import java.util.EnumMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ConcurrentMap;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Who listens to which channels on this node. All that clients publish anywhere in a cluster comes here. Messages of
+ * one thread reach each client in their order. For all threads.
+ */
+public final class Channels {
+
+    private static final byte[] LINE_END = {'\r', '\n'};
+
+    /** Those who have subscribed to the same; whoever leaves last takes it with him. */
+    private record Audience(
+            Kind kind, ByteBuffer name, @Nullable Glob pattern, Set<Subscriber> clients) {
+
+        Audience(Kind kind, ByteBuffer name) {
+            this(kind, name, kind == Kind.PATTERN ? new Glob(name.array()) : null, ConcurrentHashMap.newKeySet());
+        }
+
+        /** How many may hear a message. */
+        int count(Message message) {
+            return (int)
+                    clients.stream().filter(client -> client.mayHear(message)).count();
+        }
+
+        /** Tells them; returns how many. */
+        int tell(Message message) {
+            Push push = null;
+            int count = 0;
+            for (Subscriber client : clients) {
+                if (client.mayHear(message)) {
+                    push = push == null ? push(message) : push;
+                    client.add(push);
+                    count++;
+                }
+            }
+            return count;
+        }
+
+        private Push push(Message message) {
+            byte[] first = kind.message.getBytes(StandardCharsets.US_ASCII);
+            byte[] bytes = kind == Kind.PATTERN
+                    ? array(first, name.array(), message.channel(), message.text())
+                    : array(first, message.channel(), message.text());
+            return new Push(kind, name, bytes);
+        }
+    }
+
+    private final Map<Kind, ConcurrentMap<ByteBuffer, Audience>> audiences = new EnumMap<>(Kind.class);
+
+    private final KeyEvents events = new KeyEvents(this);
+
+    private volatile Consumer<Message> others = message -> {};
+
+    public Channels() {
+        for (Kind kind : Kind.values()) {
+            audiences.put(kind, new ConcurrentHashMap<>());
+        }
+    }
+
+    /** Connects it with those on other nodes. */
+    public void connect(KeyValueService service) {
+        service.hear(message -> {
+            int unused = tell(message);
+        });
+        others = service::publish;
+        events.connect(service);
+    }
+
+    /** {@return what is said of keys} */
+    public KeyEvents events() {
+        return events;
+    }
+
+    private ConcurrentMap<ByteBuffer, Audience> of(Kind kind) {
+        return audiences.getOrDefault(kind, new ConcurrentHashMap<>());
+    }
+
+    void add(Kind kind, ByteBuffer name, Subscriber client) {
+        var unused = of(kind).compute(name, (same, known) -> {
+            Audience audience = known == null ? new Audience(kind, name) : known;
+            audience.clients.add(client);
+            return audience;
+        });
+    }
+
+    void remove(Kind kind, ByteBuffer name, Subscriber client) {
+        var unused = of(kind).computeIfPresent(name, (same, audience) -> {
+            audience.clients.remove(client);
+            return audience.clients.isEmpty() ? null : audience;
+        });
+    }
+
+    /** Tells all who listen, on all nodes; returns how many do on this one. */
+    public int publish(Message message) {
+        others.accept(message);
+        return tell(message);
+    }
+
+    /** Tells those on this node; returns how many. */
+    public int tell(Message message) {
+        return concerned(message).stream()
+                .mapToInt(audience -> audience.tell(message))
+                .sum();
+    }
+
+    /** {@return how many {@link #tell} would} */
+    public int count(Message message) {
+        return concerned(message).stream()
+                .mapToInt(audience -> audience.count(message))
+                .sum();
+    }
+
+    private List<Audience> concerned(Message message) {
+        Audience named = of(message.sharded() ? Kind.SHARD : Kind.CHANNEL).get(ByteBuffer.wrap(message.channel()));
+        ConcurrentMap<ByteBuffer, Audience> patterns = of(Kind.PATTERN);
+        if (message.sharded() || patterns.isEmpty()) {
+            return named == null ? List.of() : List.of(named);
+        }
+        List<Audience> all = new ArrayList<>();
+        if (named != null) {
+            all.add(named);
+        }
+        for (Audience audience : patterns.values()) {
+            if (audience.pattern != null && audience.pattern.matches(message.channel())) {
+                all.add(audience);
+            }
+        }
+        return all;
+    }
+
+    /** {@return what somebody has subscribed to who may hear a message} */
+    public List<byte[]> names(Kind kind, Message message) {
+        return of(kind).values().stream()
+                .filter(audience -> audience.count(message) > 0)
+                .map(audience -> audience.name.array())
+                .toList();
+    }
+
+    /** {@return how many channels or patterns have subscribers} */
+    public int count(Kind kind) {
+        return of(kind).size();
+    }
+
+    /** {@return how many have subscribed to exactly the channel of a message, and may hear it} */
+    public int subscribers(Message message) {
+        Audience named = of(message.sharded() ? Kind.SHARD : Kind.CHANNEL).get(ByteBuffer.wrap(message.channel()));
+        return named == null ? 0 : named.count(message);
+    }
+
+    /** Strings in an array, as the protocol has them, but for the first character. */
+    private static byte[] array(byte[]... words) {
+        int length = 0;
+        List<byte[]> parts = new ArrayList<>();
+        parts.add((words.length + "\r\n").getBytes(StandardCharsets.US_ASCII));
+        for (byte[] word : words) {
+            parts.add(("$" + word.length + "\r\n").getBytes(StandardCharsets.US_ASCII));
+            parts.add(word);
+            parts.add(LINE_END);
+        }
+        for (byte[] part : parts) {
+            length += part.length;
+        }
+        ByteBuffer all = ByteBuffer.allocate(length);
+        parts.forEach(all::put);
+        return all.array();
+    }
+}

@@ -1,0 +1,226 @@
+package io.stave.server.redis.channels;
+
+import io.stave.server.redis.resp.ReplyException;
+import io.stave.service.Command;
+import io.stave.service.Command.Add;
+import io.stave.service.Command.AddDecimal;
+import io.stave.service.Command.Append;
+import io.stave.service.Command.Copy;
+import io.stave.service.Command.Delete;
+import io.stave.service.Command.Put;
+import io.stave.service.Command.PutNew;
+import io.stave.service.Command.SetExpiry;
+import io.stave.service.Command.SetRange;
+import io.stave.service.HashCommand.AddDecimalToField;
+import io.stave.service.HashCommand.AddToField;
+import io.stave.service.HashCommand.DeleteFields;
+import io.stave.service.HashCommand.SetFields;
+import io.stave.service.Key;
+import io.stave.service.KeyValueService;
+import io.stave.service.KeyValueService.Consistency;
+import io.stave.service.Message;
+import io.stave.service.Namespace;
+import io.stave.service.Result;
+import io.stave.service.Transaction;
+import io.stave.service.Transaction.Outcome;
+import io.stave.service.Value;
+import java.io.ByteArrayOutputStream;
+import java.lang.System.Logger;
+import java.lang.System.Logger.Level;
+import java.nio.charset.StandardCharsets;
+import java.util.concurrent.CompletableFuture;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Messages about what is done to keys, by whatever protocol: the keyspace notifications of Redis. A server on its own
+ * has them. Which ones are sent is kept in its store.
+ */
+public final class KeyEvents {
+
+    private static final Logger LOG = System.getLogger("io.stave");
+
+    private static final Key SETTING = Key.ofServers("notify-keyspace-events");
+
+    /** The letters of all kinds, for which {@code A} stands: some are about types that there are not. */
+    private static final String ALL = "g$lshzxetd";
+
+    /** Whether the name of the key is in the channel, or in the text. */
+    private static final String PLACES = "KE";
+
+    private static final char GENERIC = 'g';
+    private static final char STRING = '$';
+    private static final char HASH = 'h';
+    private static final char EXPIRED = 'x';
+
+    private final Channels channels;
+    private @Nullable KeyValueService service;
+
+    /** The letters of those that are sent. */
+    private volatile String wanted = "";
+
+    KeyEvents(Channels channels) {
+        this.channels = channels;
+    }
+
+    /** Sends what was wanted before the server was started. */
+    void connect(KeyValueService itsService) {
+        service = itsService;
+        var unused = itsService.get(SETTING, Consistency.ONE).whenComplete((value, failure) -> {
+            if (value != null) {
+                try {
+                    begin(letters(new String(value.bytes(), StandardCharsets.US_ASCII)));
+                } catch (ReplyException e) {
+                    LOG.log(Level.WARNING, "no keyspace notifications are sent: " + e.getMessage());
+                }
+            }
+        });
+    }
+
+    /** {@return the letters of what is sent, as Redis writes them} */
+    public String setting() {
+        String letters = wanted;
+        return letters.startsWith(ALL) ? "A" + letters.substring(ALL.length()) : letters;
+    }
+
+    /**
+     * Changes what is sent; completes when that is kept.
+     *
+     * @throws ReplyException if it is not known, or cannot be had here
+     */
+    public CompletableFuture<?> change(String setting) {
+        String letters = letters(setting);
+        begin(letters);
+        byte[] text = letters.getBytes(StandardCharsets.US_ASCII);
+        return service == null
+                ? CompletableFuture.completedFuture(null)
+                : service.execute(
+                        Transaction.of(letters.isEmpty() ? new Delete(SETTING) : new Put(SETTING, text)),
+                        Consistency.QUORUM);
+    }
+
+    /** {@return the letters that a setting stands for, in the order of Redis} */
+    private static String letters(String setting) {
+        if (!setting.matches("[A" + ALL.replace("$", "\\$") + PLACES + "]*")) {
+            throw new ReplyException("ERR CONFIG SET failed (possibly related to argument 'notify-keyspace-events') - "
+                    + "Invalid event class character. Use 'A" + ALL + PLACES
+                    + "'; there are no events about keys that are new or missed.");
+        }
+        StringBuilder letters = new StringBuilder();
+        for (char letter : (ALL + PLACES).toCharArray()) {
+            boolean isMeant = setting.indexOf('A') >= 0 && ALL.indexOf(letter) >= 0;
+            if (isMeant || setting.indexOf(letter) >= 0) {
+                letters.append(letter);
+            }
+        }
+        return letters.toString();
+    }
+
+    private void begin(String letters) {
+        boolean any = letters.indexOf('K') >= 0 || letters.indexOf('E') >= 0;
+        boolean expiries = any && letters.indexOf(EXPIRED) >= 0;
+        if (service != null && !letters.equals(wanted)) {
+            try {
+                service.listen(any ? this::applied : null, expiries ? key -> tell(EXPIRED, "expired", key) : null);
+            } catch (UnsupportedOperationException e) {
+                if (any) {
+                    throw new ReplyException("ERR CONFIG SET failed (possibly related to argument "
+                            + "'notify-keyspace-events') - a cluster sends no keyspace notifications, a server on its "
+                            + "own does");
+                }
+            }
+        }
+        wanted = letters;
+    }
+
+    private void applied(Transaction transaction, Outcome outcome) {
+        for (int i = 0; outcome.applied() && i < outcome.results().size(); i++) {
+            Command command = transaction.commands().get(i);
+            Result result = outcome.results().get(i);
+            if (result.done() && !command.key().isOfService()) {
+                applied(command, result);
+            }
+        }
+    }
+
+    private void applied(Command command, Result result) {
+        Key key = command.key();
+        if (command instanceof Put put) {
+            put(put);
+        } else if (command instanceof PutNew several) {
+            several.puts().forEach(this::put);
+        } else if (command instanceof Delete) {
+            tell(GENERIC, "del", key);
+        } else if (command instanceof SetExpiry change) {
+            boolean isPast = change.expiry() > Value.NEVER && change.expiry() <= System.currentTimeMillis();
+            tell(GENERIC, change.expiry() == Value.NEVER ? "persist" : isPast ? "del" : "expire", key);
+        } else if (command instanceof Add) {
+            tell(STRING, "incrby", key);
+        } else if (command instanceof AddDecimal) {
+            tell(STRING, "incrbyfloat", key);
+        } else if (command instanceof Append) {
+            tell(STRING, "append", key);
+        } else if (command instanceof SetRange && result.write() != null) {
+            tell(STRING, "setrange", key);
+        } else if (command instanceof Copy copy && result.write() != null) {
+            copied(copy);
+        } else if (command instanceof SetFields) {
+            tell(HASH, "hset", key);
+        } else if (command instanceof AddToField) {
+            tell(HASH, "hincrby", key);
+        } else if (command instanceof AddDecimalToField) {
+            tell(HASH, "hincrbyfloat", key);
+        } else if (command instanceof DeleteFields) {
+            tell(HASH, "hdel", key);
+            if (service != null && service.get(key, Consistency.ONE).getNow(null) == null) {
+                tell(GENERIC, "del", key); // with its last field
+            }
+        }
+    }
+
+    private void put(Put put) {
+        if (put.type() == Value.Type.HASH) {
+            tell(HASH, "hset", put.key());
+        } else {
+            tell(STRING, "set", put.key());
+        }
+        if (put.expiry() != Value.NEVER && put.expiry() != Command.KEEP_EXPIRY) {
+            tell(GENERIC, "expire", put.key());
+        }
+    }
+
+    private void copied(Copy copy) {
+        if (!copy.move()) {
+            tell(GENERIC, "copy_to", copy.to());
+        } else if (copy.key().namespace().equals(copy.to().namespace())) {
+            tell(GENERIC, "rename_from", copy.key());
+            tell(GENERIC, "rename_to", copy.to());
+        } else {
+            tell(GENERIC, "move_from", copy.key());
+            tell(GENERIC, "move_to", copy.to());
+        }
+    }
+
+    private void tell(char kind, String event, Key key) {
+        String letters = wanted;
+        if (letters.indexOf(kind) < 0) {
+            return;
+        }
+        String database = key.namespace().equals(Namespace.DEFAULT)
+                ? "0"
+                : key.namespace().name();
+        byte[] name = event.getBytes(StandardCharsets.US_ASCII);
+        if (letters.indexOf('K') >= 0) {
+            tell(key, "__keyspace@" + database + "__:", key.bytes(), name);
+        }
+        if (letters.indexOf('E') >= 0) {
+            tell(key, "__keyevent@" + database + "__:", name, key.bytes());
+        }
+    }
+
+    private void tell(Key key, String beginning, byte[] end, byte[] text) {
+        ByteArrayOutputStream channel = new ByteArrayOutputStream();
+        channel.writeBytes(beginning.getBytes(StandardCharsets.UTF_8));
+        channel.writeBytes(end);
+        int unused = channels.tell(new Message(key.namespace(), false, false, channel.toByteArray(), text));
+    }
+}

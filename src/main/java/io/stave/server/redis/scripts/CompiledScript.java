@@ -1,0 +1,80 @@
+package io.stave.server.redis.scripts;
+
+import io.stave.server.lua.LuaString;
+import io.stave.server.lua.Script;
+import io.stave.server.lua.Script.SyntaxException;
+import io.stave.server.redis.resp.ReplyException;
+import java.nio.charset.StandardCharsets;
+import java.security.MessageDigest;
+import java.security.NoSuchAlgorithmException;
+import java.util.Arrays;
+import java.util.HexFormat;
+import java.util.Set;
+
+/**
+ * A script as a client has sent it.
+ *
+ * @param digest SHA-1 in hexadecimal digits, by which clients name it
+ * @param onlyReads whether its first line says that it writes nothing
+ */
+record CompiledScript(LuaString body, String digest, Script script, boolean onlyReads) {
+
+    private static final String SOURCE = "user_script";
+    private static final String ENGINE = "#!lua";
+
+    /** What a first line may say; here most of it makes no difference. */
+    private static final Set<String> FLAGS =
+            Set.of("no-writes", "allow-oom", "allow-stale", "no-cluster", "allow-cross-slot-keys");
+
+    /**
+     * Reads a script.
+     *
+     * @throws ReplyException if it is none
+     */
+    static CompiledScript of(LuaString body) {
+        byte[] text = body.bytes();
+        boolean onlyReads = false;
+        if (text.length > 1 && text[0] == '#' && text[1] == '!') {
+            int end = 0;
+            while (end < text.length && text[end] != '\n') {
+                end++;
+            }
+            onlyReads = onlyReads(new String(text, 0, end, StandardCharsets.UTF_8));
+            text = Arrays.copyOfRange(text, end, text.length);
+        }
+        try {
+            return new CompiledScript(body, digest(body.bytes()), Script.of(text, SOURCE), onlyReads);
+        } catch (SyntaxException e) {
+            throw new ReplyException("ERR Error compiling script (new function): " + e.getMessage());
+        }
+    }
+
+    /** Reads a first line such as {@code #!lua flags=no-writes}. */
+    private static boolean onlyReads(String line) {
+        String[] words = line.split(" +");
+        if (!words[0].equals(ENGINE)) {
+            throw new ReplyException("ERR Unexpected engine in script shebang: " + words[0]);
+        }
+        boolean onlyReads = false;
+        for (int i = 1; i < words.length; i++) {
+            if (!words[i].startsWith("flags=")) {
+                throw new ReplyException("ERR Unknown lua shebang option: " + words[i]);
+            }
+            for (String flag : words[i].substring("flags=".length()).split(",")) {
+                if (!flag.isEmpty() && !FLAGS.contains(flag)) {
+                    throw new ReplyException("ERR Unexpected flag in script shebang: " + flag);
+                }
+                onlyReads |= flag.equals("no-writes");
+            }
+        }
+        return onlyReads;
+    }
+
+    static String digest(byte[] text) {
+        try {
+            return HexFormat.of().formatHex(MessageDigest.getInstance("SHA-1").digest(text));
+        } catch (NoSuchAlgorithmException e) {
+            throw new IllegalStateException("every Java has SHA-1", e);
+        }
+    }
+}

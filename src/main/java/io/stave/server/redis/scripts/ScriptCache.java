@@ -1,0 +1,74 @@
+package io.stave.server.redis.scripts;
+
+import io.stave.server.lua.LuaString;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.Locale;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+
+/** The scripts that this node knows, as they are run. The ones that were not used for longest make room for others. */
+final class ScriptCache {
+
+    private static final long MOST_BYTES =
+            Math.min(16L << 20, Runtime.getRuntime().maxMemory() / 64);
+
+    /** What one takes beside its text, and for each byte of that. */
+    private static final int OVERHEAD = 2_000;
+
+    private static final int PER_BYTE = 10;
+
+    // Guarded by this.
+    private final Map<LuaString, CompiledScript> byText = new LinkedHashMap<>(16, 0.75f, true);
+    private final Map<String, CompiledScript> byDigest = new HashMap<>();
+    private long bytes;
+
+    /** {@return the script with a text, which is read if it is a new one} */
+    CompiledScript get(LuaString text) {
+        CompiledScript known = find(text);
+        if (known != null) {
+            return known;
+        }
+        CompiledScript made = CompiledScript.of(text);
+        add(made);
+        return made;
+    }
+
+    synchronized @Nullable CompiledScript find(LuaString text) {
+        return byText.get(text);
+    }
+
+    synchronized @Nullable CompiledScript find(String digest) {
+        CompiledScript known = byDigest.get(digest.toLowerCase(Locale.ROOT));
+        return known == null ? null : byText.get(known.body()); // which notes that it was used
+    }
+
+    private static long bytes(CompiledScript script) {
+        return OVERHEAD + (long) PER_BYTE * script.body().length();
+    }
+
+    private synchronized void add(CompiledScript script) {
+        if (byText.putIfAbsent(script.body(), script) != null) {
+            return;
+        }
+        byDigest.put(script.digest(), script);
+        bytes += bytes(script);
+        var oldest = byText.values().iterator();
+        while (bytes > MOST_BYTES && byText.size() > 1) {
+            CompiledScript last = oldest.next();
+            oldest.remove();
+            byDigest.remove(last.digest());
+            bytes -= bytes(last);
+        }
+    }
+
+    synchronized int size() {
+        return byText.size();
+    }
+
+    synchronized void clear() {
+        byText.clear();
+        byDigest.clear();
+        bytes = 0;
+    }
+}

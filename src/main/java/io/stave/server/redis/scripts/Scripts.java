@@ -1,0 +1,126 @@
+package io.stave.server.redis.scripts;
+
+import io.stave.server.common.Memory;
+import io.stave.server.common.Shared;
+import io.stave.server.lua.LuaError;
+import io.stave.server.lua.LuaString;
+import io.stave.server.lua.Run;
+import io.stave.server.lua.StoppedException;
+import io.stave.server.lua.Table;
+import io.stave.server.redis.Verbs;
+import io.stave.server.redis.resp.Output;
+import io.stave.server.redis.resp.ReplyException;
+import io.stave.service.Namespace;
+import io.stave.service.Procedure;
+import io.stave.service.ServiceException;
+import io.stave.service.ServiceException.Reason;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import org.jspecify.annotations.Nullable;
+
+/** The scripts of a node: those that it knows, and those that run. */
+public final class Scripts implements Procedure {
+
+    private static final long MOST_MILLIS = 5_000;
+
+    /** What one may hold in memory. */
+    private static final long MOST_BYTES =
+            Math.min(256L << 20, Runtime.getRuntime().maxMemory() / 16);
+
+    /** While others wait for its end. */
+    private static final long HURRIED_MILLIS = 10;
+
+    private static final int USUAL_REPLY = 1 << 10;
+
+    private final ScriptCache cache = new ScriptCache();
+    private final Set<ScriptRun> running = ConcurrentHashMap.newKeySet();
+    private volatile Environment environment = new Environment(null, null);
+
+    /** What scripts are run with, once the server has it. */
+    private record Environment(
+            @Nullable Shared shared, @Nullable Verbs verbs) {}
+
+    /** Says which commands scripts may use; before that none runs. */
+    public void begin(Shared shared, Verbs verbs) {
+        environment = new Environment(shared, verbs);
+    }
+
+    ScriptCache cache() {
+        return cache;
+    }
+
+    /** Memory for requests, of which scripts have a part. */
+    private record Budget(Memory memory) implements Run.Budget {
+        @Override
+        public long most() {
+            return MOST_BYTES;
+        }
+
+        @Override
+        public boolean take(long bytes) {
+            return memory.take(bytes);
+        }
+
+        @Override
+        public void give(long bytes) {
+            memory.give(bytes);
+        }
+    }
+
+    @Override
+    public byte[] run(byte[] encoded, Data data) {
+        ScriptRequest request = ScriptRequest.decode(encoded);
+        Shared shared = environment.shared;
+        Verbs verbs = environment.verbs;
+        if (shared == null || verbs == null) {
+            throw new IllegalStateException("the server has not begun");
+        }
+        CompiledScript script;
+        try {
+            script = cache.get(LuaString.of(request.body()));
+        } catch (ReplyException e) {
+            return ReplyWriter.error(String.valueOf(e.getMessage()));
+        }
+        Table globals = RedisLibrary.globals(request.keys(), request.arguments());
+        ScriptClient client = new ScriptClient(shared, verbs, request.grant(), request.namespace(), data);
+        Output out = new Output(shared.memory(), USUAL_REPLY);
+        boolean onlyReads = request.onlyReads() || script.onlyReads();
+        long millis = data.isHurried() ? HURRIED_MILLIS : MOST_MILLIS;
+        ScriptRun run = new ScriptRun(globals, millis, new Budget(shared.memory()), client, out, onlyReads);
+        running.add(run);
+        try {
+            Object result = run.run(script.script());
+            return ReplyWriter.write(run, result, request.resp3(), run.isResp3());
+        } catch (LuaError e) {
+            return ReplyWriter.error(line(e, script));
+        } catch (StoppedException e) {
+            if (data.isHurried()) {
+                throw new ServiceException(Reason.BUSY, String.valueOf(e.getMessage()));
+            }
+            data.clear();
+            return ReplyWriter.error("ERR " + e.getMessage() + "; nothing was written. script: " + script.digest());
+        } finally {
+            running.remove(run);
+            run.release();
+        }
+    }
+
+    private static String line(LuaError error, CompiledScript script) {
+        String text = error.value() instanceof Table table && table.get("err") instanceof LuaString line
+                ? line.toString()
+                : "ERR " + error.getMessage();
+        return text + " script: " + script.digest() + ", on @" + error.source() + ":" + error.line() + ".";
+    }
+
+    /** Ends the scripts that run in a namespace on this node; returns whether there were any. */
+    boolean kill(Namespace namespace) {
+        boolean found = false;
+        for (ScriptRun run : running) {
+            if (run.namespace().equals(namespace)) {
+                run.stop("Script killed by user with SCRIPT KILL");
+                found = true;
+            }
+        }
+        return found;
+    }
+}

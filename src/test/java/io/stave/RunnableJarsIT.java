@@ -1,0 +1,109 @@
+package io.stave;
+
+import static org.junit.jupiter.api.Assertions.assertArrayEquals;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
+
+import java.io.File;
+import java.io.IOException;
+import java.io.InputStream;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.jar.JarEntry;
+import java.util.jar.JarFile;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** The jars that carry classes of others, as the build has packed them. */
+class RunnableJarsIT {
+
+    private static final String LICENCES = "META-INF/licences/";
+
+    private static final Pattern LICENCE =
+            Pattern.compile("(?i)(.*/)?[^/]*(licen[cs]e|notice|copying|copyright)[^/]*(?<!\\.class)");
+
+    private static final Pattern CLASS = Pattern.compile("(?!.*module-info).*\\.class");
+
+    /** Those whose jars have no licence in them because it is the one that Stave has too, or needs no notice. */
+    private static final Pattern WITHOUT =
+            Pattern.compile("agrona|disruptor|jctools-core|jraft-core|jspecify|LatencyUtils"
+                    + "|metrics-core|netty-.*|picocli|prometheus-metrics-.*|reactive-streams|vertx-core.*");
+
+    /** {@code …/artifact/version/artifact-version.jar}, as in every Maven repository. */
+    private static final Pattern LIBRARY = Pattern.compile(".*/([^/]+)/[^/]+/[^/]+\\.jar");
+
+    @ParameterizedTest
+    @ValueSource(strings = {"cli", "server"})
+    void carryAllLicencesAndNoticesOfThoseWhoseClassesTheyCarry(String kind) throws IOException {
+        List<String> silent = new ArrayList<>();
+        int libraries = 0;
+        try (JarFile jar = new JarFile(newest(kind).toFile())) {
+            Set<String> carried = names(jar);
+            assertTrue(carried.contains("META-INF/LICENSE"), "it has no licence of its own");
+            for (String path : System.getProperty("java.class.path").split(File.pathSeparator)) {
+                Matcher library = LIBRARY.matcher(path);
+                if (!library.matches()) {
+                    continue;
+                }
+                try (JarFile theirs = new JarFile(path)) {
+                    if (names(theirs).stream()
+                            .noneMatch(name -> CLASS.matcher(name).matches() && carried.contains(name))) {
+                        continue;
+                    }
+                    libraries++;
+                    String own = LICENCES + library.group(1) + "/";
+                    requireLicences(theirs, jar, own);
+                    if (!WITHOUT.matcher(library.group(1)).matches()
+                            && carried.stream().noneMatch(name -> name.startsWith(own))) {
+                        silent.add(library.group(1));
+                    }
+                }
+            }
+        }
+        assertEquals(List.of(), silent, "they bring no licence: put theirs into src/main/package/licences");
+        assertTrue(libraries >= 3, "only " + libraries + " libraries were found");
+    }
+
+    /** Others may be there, of other versions. */
+    private static Path newest(String kind) throws IOException {
+        try (Stream<Path> files = Files.list(Path.of("target"))) {
+            Path built = files.filter(file -> file.getFileName().toString().matches("stave-.*-" + kind + "\\.jar"))
+                    .max(Comparator.comparing(file -> file.toFile().lastModified()))
+                    .orElse(null);
+            assumeTrue(built != null, "SKIPPED: 'mvn package' makes the jars that this looks into");
+            return built;
+        }
+    }
+
+    private static void requireLicences(JarFile from, JarFile in, String directory) throws IOException {
+        for (String name : names(from)) {
+            if (LICENCE.matcher(name).matches()) {
+                assertTrue(in.getEntry(directory + name) != null, () -> in.getName() + " lacks " + directory + name);
+                assertArrayEquals(read(from, name), read(in, directory + name), directory + name);
+            }
+        }
+    }
+
+    private static Set<String> names(JarFile jar) {
+        return jar.stream()
+                .filter(entry -> !entry.isDirectory())
+                .map(JarEntry::getName)
+                .collect(Collectors.toCollection(TreeSet::new));
+    }
+
+    private static byte[] read(JarFile jar, String name) throws IOException {
+        try (InputStream in = jar.getInputStream(jar.getEntry(name))) {
+            return in.readAllBytes();
+        }
+    }
+}

@@ -1,0 +1,89 @@
+package io.stave.cluster.route;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertNotNull;
+import static org.junit.jupiter.api.Assertions.assertNull;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.stave.service.Command;
+import io.stave.service.Command.Put;
+import io.stave.service.Command.SetExpiry;
+import io.stave.service.Condition;
+import io.stave.service.Key;
+import io.stave.service.Namespace;
+import io.stave.service.Result;
+import io.stave.service.Result.Status;
+import io.stave.service.Transaction;
+import io.stave.service.Transaction.Outcome;
+import io.stave.service.Transaction.Requirement;
+import io.stave.service.Value;
+import java.util.ArrayList;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+
+class RenewalTest {
+
+    private static final long SECOND = Command.in(1_000);
+    private static final long MINUTE = Command.in(60_000);
+
+    private static Key key(int number) {
+        return Key.of(Namespace.DEFAULT, new byte[] {(byte) number});
+    }
+
+    private static Command put(int key, long expiry) {
+        return new Put(key(key), new byte[1], null, expiry, Condition.NONE, false);
+    }
+
+    private static Transaction of(Command... commands) {
+        return new Transaction(List.of(commands), List.of(), false, null);
+    }
+
+    /** Each command has done what it says, under versions from 1 on. */
+    private static Outcome done(int commands) {
+        List<Result> results = new ArrayList<>();
+        for (int i = 1; i <= commands; i++) {
+            results.add(Result.received(Status.DONE, null, 100 + i, i));
+        }
+        return new Outcome(true, -1, results);
+    }
+
+    @Test
+    void onlyLifetimesAreRenewed() {
+        assertNull(Renewal.of(of(put(1, Value.NEVER), put(2, Command.KEEP_EXPIRY), put(3, 1 << 30)), done(3)));
+        Result refused = Result.received(Status.NOT_DONE, null, 0, 0);
+        assertNull(Renewal.of(of(put(1, SECOND)), new Outcome(true, -1, List.of(refused))));
+        assertNull(Renewal.of(of(put(1, SECOND)), new Outcome(false, 0, List.of())));
+    }
+
+    @Test
+    void eachKeyGetsItsLastLifetimeIfNobodyHasChangedItSince() {
+        SetExpiry change = new SetExpiry(key(3), MINUTE, SetExpiry.When.HAS_NONE);
+        Renewal renewal = Renewal.of(of(put(1, SECOND), put(2, Value.NEVER), put(1, MINUTE), change), done(4));
+        assertNotNull(renewal);
+        assertEquals(
+                List.of(
+                        new SetExpiry(key(1), MINUTE, SetExpiry.When.ALWAYS),
+                        new SetExpiry(key(3), MINUTE, SetExpiry.When.ALWAYS)),
+                renewal.transaction().commands());
+        assertTrue(renewal.transaction().allOrNothing());
+        List<Requirement> unchanged = renewal.transaction().requirements();
+        assertEquals(
+                List.of(key(1), key(3)),
+                unchanged.stream().map(Requirement::key).toList());
+        assertEquals(
+                List.of(3L, 4L),
+                unchanged.stream().map(one -> one.condition().number()).toList());
+
+        Outcome renewed = new Outcome(
+                true, -1, List.of(Result.received(Status.DONE, null, 0, 8), Result.received(Status.DONE, null, 0, 9)));
+        Outcome whole = renewal.outcome(renewed);
+        assertNotNull(whole);
+        assertEquals(
+                List.of(1L, 2L, 8L, 9L),
+                whole.results().stream().map(Result::version).toList());
+        assertEquals(
+                List.of(101L, 102L, 103L, 104L),
+                whole.results().stream().map(Result::number).toList());
+        assertNull(renewal.outcome(new Outcome(false, 0, List.of())), "nobody knows who has the key");
+    }
+}

@@ -1,0 +1,100 @@
+package io.stave.engine.changes;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.stave.Change;
+import io.stave.Changes;
+import io.stave.MergePolicy;
+import io.stave.Options;
+import io.stave.Stave;
+import io.stave.StaveException;
+import io.stave.engine.Engine;
+import io.stave.engine.support.QuietLog;
+import io.stave.io.CrashState;
+import io.stave.io.SimulatedDirectory;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.ExtendWith;
+
+/** A cursor goes on behind a crash at any operation of a delete, of merges and of a close, and misses no delete. */
+@ExtendWith(QuietLog.class)
+class ChangesCrashTest {
+
+    private static final Options OPTIONS =
+            Options.defaults().segmentLength(4096).mergePolicy(MergePolicy.manual());
+
+    /** What was acknowledged before the crash. */
+    private static final class Told {
+        private long version;
+        private boolean deleted;
+    }
+
+    private static void live(SimulatedDirectory disk, Told told) {
+        try (Stave store = Engine.open(disk, OPTIONS, true)) {
+            for (int i = 0; i < 8; i++) {
+                told.version = store.put(("key" + i).getBytes(), new byte[900]);
+            }
+            behind(store, told.version);
+            store.delete("key1".getBytes());
+            told.deleted = true;
+            store.merge();
+            store.put("key2".getBytes(), new byte[900]);
+            store.merge();
+        }
+        try (Stave again = Engine.open(disk, OPTIONS, true)) {
+            again.merge();
+        }
+    }
+
+    private static List<String> behind(Stave store, long version) {
+        List<String> keys = new ArrayList<>();
+        try (Changes.Cursor changes = store.changes(new byte[0]).after(version)) {
+            for (Change c = changes.next(Duration.ZERO); c != null; c = changes.next(Duration.ZERO)) {
+                keys.add((c.deleted() ? "-" : "") + new String(c.key()));
+            }
+        }
+        return keys;
+    }
+
+    @Test
+    void deletesAreFoundBehindACrashAtAnyOperation() {
+        int crashes = 0;
+        for (int operation = 1; ; operation++) {
+            SimulatedDirectory disk = new SimulatedDirectory();
+            disk.dieAt(operation);
+            Told told = new Told();
+            try {
+                live(disk, told);
+            } catch (StaveException e) {
+                // The disk is dead.
+            }
+            if (!disk.isDead()) {
+                break;
+            }
+            if (told.deleted) {
+                crashes++;
+                String where = "operation " + operation;
+                states().forEach(state -> judge(disk.afterCrash(state), told, where + ", " + state));
+            }
+        }
+        assertTrue(crashes > 50, "the crashes came too early: " + crashes);
+    }
+
+    private static Stream<CrashState> states() {
+        return Stream.concat(
+                Stream.of(CrashState.syncedOnly(), CrashState.everything(), CrashState.namesOnly()),
+                IntStream.range(0, 4).mapToObj(CrashState::random));
+    }
+
+    private static void judge(SimulatedDirectory disk, Told told, String where) {
+        try (Stave store = Engine.open(disk, OPTIONS, true)) {
+            List<String> keys = behind(store, told.version);
+            assertEquals("-key1", keys.isEmpty() ? "nothing" : keys.get(0), where);
+        }
+    }
+}

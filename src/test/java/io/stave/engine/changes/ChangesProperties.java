@@ -1,0 +1,371 @@
+package io.stave.engine.changes;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.stave.Batch;
+import io.stave.BatchResult;
+import io.stave.Change;
+import io.stave.Changes;
+import io.stave.ChangesLostException;
+import io.stave.Durability;
+import io.stave.Entry;
+import io.stave.MergePolicy;
+import io.stave.Options;
+import io.stave.ReadOnlyStave;
+import io.stave.Snapshot;
+import io.stave.Stave;
+import io.stave.StaveException;
+import io.stave.StaveReader;
+import io.stave.WriteOptions;
+import io.stave.engine.Engine;
+import io.stave.engine.Inside;
+import io.stave.engine.ReadOnlyEngine;
+import io.stave.engine.model.SimulatedProcess;
+import io.stave.engine.support.Silence;
+import io.stave.engine.support.TestClock;
+import io.stave.io.CrashState;
+import io.stave.io.SimulatedDirectory;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.List;
+import java.util.Map;
+import java.util.Random;
+import java.util.TreeMap;
+import net.jqwik.api.ForAll;
+import net.jqwik.api.Property;
+import net.jqwik.api.ShrinkingMode;
+import net.jqwik.api.Tag;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Random lives of a store, with crashes, merges, reopens and a clock that moves, and of readers who follow it, stop
+ * anywhere, and go on later. Each time a reader has come to a version, it has the store as that was then.
+ */
+@Tag("proof")
+class ChangesProperties {
+
+    private static final int STEPS = 250;
+    private static final int KEYS = 12;
+    private static final long HOUR = Duration.ofHours(1).toMillis();
+
+    static {
+        Silence.please();
+    }
+
+    @Property(shrinking = ShrinkingMode.OFF)
+    void readersMissNothingOrAreTold(@ForAll long seed) {
+        Life life = new Life(seed, Options.defaults());
+        for (int i = 0; i < STEPS; i++) {
+            life.step();
+        }
+        life.end();
+    }
+
+    @Property(shrinking = ShrinkingMode.OFF)
+    void soDoReadersOfOtherProcesses(@ForAll long seed) {
+        Life life = new Life(seed, Options.defaults().keepChanges(Duration.ofDays(1)));
+        life.otherProcess = true;
+        for (int i = 0; i < STEPS; i++) {
+            life.step();
+        }
+        life.end();
+    }
+
+    /** What a key had after some version; a delete has no value. */
+    private record Written(
+            long version, String key, @Nullable Integer value, long expiry) {}
+
+    private static final class Life {
+        private final Random random;
+        private final Options options;
+        private final TestClock clock = new TestClock(1_000_000 * HOUR);
+        private final List<Reader> readers = new ArrayList<>();
+        private List<Written> history = new ArrayList<>();
+        private SimulatedDirectory disk = new SimulatedDirectory();
+        private Stave store;
+        private int number;
+
+        /** What had expired by this time may be gone for good, though the clock was set back. */
+        private long latest = clock.millis();
+
+        private boolean otherProcess;
+
+        Life(long seed, Options options) {
+            this.random = new Random(seed);
+            this.options = options.segmentLength(4096)
+                    .mergePolicy(MergePolicy.manual())
+                    .clock(clock);
+            this.store = Engine.open(disk, this.options, true);
+            readers.add(new Reader());
+            readers.add(new Reader());
+        }
+
+        void step() {
+            int choice = random.nextInt(100);
+            if (choice < 50) {
+                write();
+            } else if (choice < 55) {
+                batch();
+            } else if (choice < 62) {
+                store.merge();
+            } else if (choice < 67) {
+                go(random.nextInt(4) == 0 ? 30 * HOUR : random.nextLong(3 * HOUR));
+            } else if (choice < 68) {
+                clock.advance(-random.nextLong(40 * HOUR));
+            } else if (choice < 71) {
+                readers.forEach(Reader::closeBeside);
+                store.close();
+                disk = disk.crash(CrashState.everything());
+                store = Engine.open(disk, options, true);
+            } else if (choice < 74) {
+                if (random.nextBoolean()) {
+                    mergeUntilItDies();
+                }
+                crash();
+            } else {
+                readers.get(random.nextInt(readers.size())).read(random.nextInt(8) == 0 ? 1000 : random.nextInt(9));
+            }
+        }
+
+        /** When time passes, nothing is left that is not forced. */
+        private void go(long millis) {
+            Inside.periodicSync(store).mark();
+            clock.advance(millis);
+            latest = Math.max(latest, clock.millis());
+            readers.forEach(reader -> reader.away += millis);
+        }
+
+        private String key() {
+            return "key" + random.nextInt(KEYS);
+        }
+
+        private void write() {
+            WriteOptions how = random.nextInt(3) == 0
+                    ? WriteOptions.defaults().durability(Durability.OS)
+                    : WriteOptions.defaults();
+            String key = key();
+            if (random.nextInt(3) == 0) {
+                long version = store.delete(key.getBytes(), how);
+                if (version != Stave.NO_VERSION) {
+                    history.add(new Written(version, key, null, 0));
+                }
+                return;
+            }
+            long expiry = random.nextInt(4) == 0 ? clock.millis() + random.nextLong(5 * HOUR) - HOUR : 0;
+            if (expiry != 0) {
+                how = how.expiry(Instant.ofEpochMilli(expiry));
+            }
+            int value = ++number;
+            history.add(new Written(store.put(key.getBytes(), value(value), how), key, value, expiry));
+        }
+
+        private void batch() {
+            Batch batch = new Batch();
+            int first = random.nextInt(KEYS);
+            List<String> keys = new ArrayList<>();
+            for (int i = 0; i < 4; i++) {
+                String key = "key" + (first + i) % KEYS;
+                keys.add(key);
+                batch.put(key.getBytes(), value(++number));
+            }
+            BatchResult result = store.apply(batch);
+            assertTrue(result.applied());
+            for (int i = 0; i < keys.size(); i++) {
+                history.add(new Written(result.firstVersion() + i, keys.get(i), number - keys.size() + i + 1, 0));
+            }
+        }
+
+        private void mergeUntilItDies() {
+            disk.dieAt(disk.operations() + random.nextInt(30));
+            try {
+                store.merge();
+            } catch (StaveException e) {
+                assertTrue(disk.isDead());
+            }
+        }
+
+        /** What was not forced may be lost: the newest writes, from some version on. */
+        private void crash() {
+            readers.forEach(Reader::closeBeside);
+            SimulatedDirectory after = disk.crash(CrashState.random(random.nextLong()));
+            try {
+                store.close();
+            } catch (StaveException e) {
+                // The disk is dead.
+            }
+            disk = after;
+            store = Engine.open(disk, options, true);
+            Map<String, Integer> left = contents(store);
+            int kept = history.size();
+            while (!alive(state(history.subList(0, kept))).equals(left)) {
+                assertTrue(kept > 0, "the store has what it never had");
+                kept--;
+            }
+            history = new ArrayList<>(history.subList(0, kept));
+        }
+
+        void end() {
+            Inside.periodicSync(store).mark();
+            readers.forEach(reader -> {
+                reader.read(100_000);
+                assertEquals(contents(store), alive(reader.copy));
+                reader.closeBeside();
+            });
+            store.close();
+        }
+
+        /** The last write of each key. */
+        private Map<String, Written> state(Collection<Written> writes) {
+            Map<String, Written> state = new TreeMap<>();
+            writes.forEach(write -> state.put(write.key, write));
+            return state;
+        }
+
+        /** Without what is deleted or has expired. */
+        private Map<String, Integer> alive(Map<String, Written> state) {
+            Map<String, Integer> alive = new TreeMap<>();
+            state.forEach((key, write) -> {
+                if (write.value != null && (write.expiry == 0 || write.expiry > latest)) {
+                    alive.put(key, write.value);
+                }
+            });
+            return alive;
+        }
+
+        private Map<String, Integer> contents(Stave from) {
+            Map<String, Written> state = new TreeMap<>();
+            try (Snapshot snapshot = from.snapshot();
+                    Snapshot.Cursor<Entry> entries = snapshot.entries()) {
+                entries.forEachRemaining(entry -> state.put(new String(entry.key()), written(entry)));
+            }
+            return alive(state);
+        }
+
+        private static Written written(Entry entry) {
+            return new Written(entry.version(), new String(entry.key()), number(entry.value()), millis(entry.expiry()));
+        }
+
+        private static long millis(@Nullable Instant expiry) {
+            return expiry == null ? 0 : expiry.toEpochMilli();
+        }
+
+        private static byte[] value(int number) {
+            return (number + " ".repeat(number * 37 % 300)).getBytes();
+        }
+
+        private static int number(byte[] value) {
+            return Integer.parseInt(new String(value).trim());
+        }
+
+        /** Keeps a copy of the store up to date, and remembers only that and a version. */
+        private final class Reader {
+            private Map<String, Written> copy = new TreeMap<>();
+            private long version;
+
+            /** By how much the clock went on since it had all there was. */
+            private long away;
+
+            private boolean fresh = true;
+
+            /** The store as another process has opened it, which follows the writer. */
+            private @Nullable ReadOnlyStave beside;
+
+            void read(int most) {
+                if (!otherProcess) {
+                    read(store, most);
+                    return;
+                }
+                ReadOnlyStave shown = beside;
+                if (shown == null) {
+                    shown = ReadOnlyEngine.open(new SimulatedProcess(disk), options, true);
+                    beside = shown;
+                } else {
+                    shown.refresh();
+                }
+                read(shown, most);
+                if (random.nextInt(4) == 0) {
+                    closeBeside();
+                }
+            }
+
+            private void closeBeside() {
+                ReadOnlyStave shown = beside;
+                if (shown != null) {
+                    shown.close();
+                    beside = null;
+                }
+            }
+
+            private void read(StaveReader from, int most) {
+                Map<String, Written> next = new TreeMap<>(copy);
+                try (Changes.Cursor changes = open(from)) {
+                    long last = version;
+                    for (int i = 0; i < most; i++) {
+                        Change change = changes.next(Duration.ZERO);
+                        if (changes.version() > version) {
+                            // All until here is complete, and what was returned just now is behind it.
+                            version = changes.version();
+                            copy = new TreeMap<>(next);
+                            compare();
+                        }
+                        if (change == null) {
+                            away = 0;
+                            fresh = false;
+                            return;
+                        }
+                        assertTrue(change.version() > last, "in the order of the versions");
+                        last = change.version();
+                        next.put(new String(change.key()), written(change));
+                    }
+                } catch (ChangesLostException e) {
+                    assertTrue(fresh || away >= 22 * HOUR, () -> "away for " + away + ", but " + e.getMessage());
+                    beginAgain();
+                }
+            }
+
+            private Changes.Cursor open(StaveReader from) {
+                return from instanceof ReadOnlyStave || random.nextBoolean()
+                        ? from.changes(new byte[0]).after(version)
+                        : few(version);
+            }
+
+            /** Needs many searches for few changes. */
+            private Changes.Cursor few(long after) {
+                try (Changes.Cursor unused = store.changes(new byte[0]).after(after)) {
+                    return new ChangeCursor(Inside.changes(store), new byte[0], true, after, 1 + random.nextInt(5));
+                }
+            }
+
+            private void compare() {
+                List<Written> until = history.stream()
+                        .filter(write -> write.version <= version)
+                        .toList();
+                assertEquals(alive(state(until)), alive(copy), () -> "at version " + version);
+            }
+
+            private Written written(Change change) {
+                byte[] value = change.value();
+                return new Written(
+                        change.version(),
+                        new String(change.key()),
+                        value == null ? null : number(value),
+                        millis(change.expiry()));
+            }
+
+            private void beginAgain() {
+                store.sync();
+                copy = new TreeMap<>();
+                try (Snapshot snapshot = store.snapshot();
+                        Snapshot.Cursor<Entry> entries = snapshot.entries()) {
+                    entries.forEachRemaining(entry -> copy.put(new String(entry.key()), Life.written(entry)));
+                    version = snapshot.version();
+                }
+                away = 0;
+                fresh = true;
+            }
+        }
+    }
+}

@@ -1,0 +1,38 @@
+package io.stave.mutation;
+
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.file.Path;
+import java.util.List;
+
+/**
+ * Bugs of a cluster that tests of whole clusters are to find, from the list {@code seeded.txt}. Each breaks a promise
+ * under some fault or load, and leaves a cluster alone that nothing happens to.
+ */
+public final class SeededBugs {
+
+    private SeededBugs() {}
+
+    /** {@return the names of all} */
+    public static List<String> names() {
+        return Mutants.seeded().stream().map(Mutant::name).toList();
+    }
+
+    /**
+     * Compiles the class that has a bug, against the classes of this process.
+     *
+     * @param into a directory to be put before the other classes on the class path of each node
+     * @throws IllegalArgumentException if there is no such bug
+     */
+    public static void compile(String name, Path into) {
+        Mutant bug = Mutants.seeded().stream()
+                .filter(one -> one.name().equals(name))
+                .findFirst()
+                .orElseThrow(() -> new IllegalArgumentException("there is no bug '" + name + "'"));
+        try {
+            Mutation.compile(bug, into);
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+    }
+}

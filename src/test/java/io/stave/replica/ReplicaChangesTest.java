@@ -1,0 +1,221 @@
+package io.stave.replica;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.stave.Stave;
+import io.stave.replica.ReplicaChanges.Found;
+import io.stave.replica.ReplicaChanges.Wanted;
+import io.stave.replica.feed.KeyChange;
+import io.stave.replica.form.Answer;
+import io.stave.replica.form.TransactionForm;
+import io.stave.service.Command;
+import io.stave.service.Command.Copy;
+import io.stave.service.Command.Delete;
+import io.stave.service.Command.Put;
+import io.stave.service.Condition;
+import io.stave.service.Key;
+import io.stave.service.Namespace;
+import io.stave.service.Slots;
+import io.stave.service.Times;
+import io.stave.service.Transaction;
+import io.stave.service.Value;
+import java.nio.ByteBuffer;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Random;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/**
+ * Whoever follows the log of a cluster hears of all that happens to each key, in its order, whichever replica he asks:
+ * they put other entries into one batch, merge at other times, are started again, and begin with the data of others.
+ */
+class ReplicaChangesTest {
+
+    private static final int KEYS = 12;
+    private static final byte[] ALL = {};
+
+    @TempDir
+    private Path directory;
+
+    private final List<byte[]> log = new ArrayList<>();
+
+    /** For each version of the log the keys that are there, and the last change of each. */
+    private final List<Map<Key, KeyChange>> states = new ArrayList<>();
+
+    private long time = 1_000_000_000_000L;
+    private int directories;
+
+    private static Key key(int number) {
+        return Key.of(Namespace.DEFAULT, new byte[] {(byte) number});
+    }
+
+    private Path next() {
+        return directory.resolve("replica" + directories++);
+    }
+
+    private static Replica open(Path place) {
+        return new Replica(place, unused -> new CompletableFuture<>(), Runnable::run);
+    }
+
+    private void append(Transaction transaction) {
+        byte[] entry = TransactionForm.encode(transaction.at(new Times(time, 0)));
+        TransactionForm.stamp(entry, time);
+        log.add(entry);
+    }
+
+    private Command random(Random random) {
+        Key key = key(random.nextInt(KEYS));
+        long expiry = random.nextInt(3) == 0 ? Command.in(1 + random.nextInt(100_000)) : Value.NEVER;
+        return switch (random.nextInt(5)) {
+            case 0 -> new Delete(key);
+            case 1 -> new Copy(key, key(random.nextInt(KEYS)), true, random.nextBoolean());
+            default -> new Put(key, new byte[random.nextInt(100)], null, expiry, Condition.NONE, false);
+        };
+    }
+
+    /** Applies entries in batches of any size. */
+    private void catchUp(Replica replica, long until, Random random) {
+        for (long index = replica.applied() + 1; index <= until; index++) {
+            Answer unused = replica.apply(index, ByteBuffer.wrap(log.get((int) index - 1)));
+            if (index == until || random.nextInt(3) == 0) {
+                replica.commit();
+            }
+        }
+    }
+
+    private static Map<Key, KeyChange> state(Replica replica) {
+        Map<Key, KeyChange> state = new HashMap<>();
+        for (int i = 0; i < KEYS; i++) {
+            Value value = replica.get(key(i));
+            if (value != null) {
+                state.put(key(i), new KeyChange(key(i), value.version(), value.version(), false, value.expiry()));
+            }
+        }
+        return state;
+    }
+
+    private static Found find(Replica replica, long after, int limit) {
+        return replica.changes()
+                .find(new Wanted(Slots.ALL, ALL, after, limit, 0), Runnable::run)
+                .join();
+    }
+
+    /** What a reader has made of the changes. */
+    private final class Reader {
+        private final Map<Key, KeyChange> copy = new HashMap<>();
+        private long reached = -1;
+        private long whole;
+        private int lists;
+
+        void read(Replica replica, Random random) {
+            Found found = find(replica, reached, 1 + random.nextInt(10));
+            if (!found.isKnown()) {
+                append(ReplicaChanges.mark());
+                reached = -1;
+                return;
+            }
+            if (reached < 0) {
+                copy.clear();
+                whole = 0;
+                copy.putAll(states.get((int) found.reached()));
+                lists++;
+            }
+            for (KeyChange change : found.changes()) {
+                KeyChange before = copy.put(change.key(), change);
+                assertTrue(change.place() > reached, "it was shown before");
+                assertTrue(before == null || change.place() >= before.place(), "in the order of the log");
+            }
+            assertTrue(found.reached() >= reached);
+            reached = found.reached();
+            whole = Math.max(whole, found.whole());
+            if (reached >= whole) {
+                assertEquals(states.get((int) reached), state(), "at version " + reached);
+            }
+            if (found.isMarkDue() && random.nextInt(3) == 0) {
+                append(ReplicaChanges.mark());
+            }
+        }
+
+        /** What he takes to be there, by the time of the log. */
+        private Map<Key, KeyChange> state() {
+            Map<Key, KeyChange> state = new HashMap<>();
+            long now = ByteBuffer.wrap(log.get((int) reached - 1)).getLong(1);
+            copy.forEach((key, change) -> {
+                if (!change.deleted() && (change.expiry() == Value.NEVER || change.expiry() > now)) {
+                    state.put(key, change);
+                }
+            });
+            return state;
+        }
+    }
+
+    @Test
+    void readerMissesNothingWhicheverReplicaHeAsks() {
+        int lists = 0;
+        for (int seed = 0; seed < 4; seed++) {
+            lists += follow(new Random(seed));
+        }
+        assertTrue(lists > 4, "some were away for too long");
+    }
+
+    private int follow(Random random) {
+        log.clear();
+        states.clear();
+        states.add(Map.of());
+        Reader reader = new Reader();
+        List<Path> places = new ArrayList<>(List.of(next(), next()));
+        List<Replica> replicas = new ArrayList<>(List.of(open(places.get(0)), open(places.get(1))));
+        try (Replica reference = open(next())) {
+            append(Transaction.of(new Put(key(0), new byte[1])));
+            for (int step = 0; step < 150; step++) {
+                int one = random.nextInt(replicas.size());
+                Replica replica = replicas.get(one);
+                switch (random.nextInt(12)) {
+                    case 0 -> time += random.nextInt(4) == 0 ? TimeUnit.HOURS.toMillis(20) : random.nextInt(200_000);
+                    case 1 -> replica.store().merge();
+                    case 2 -> {
+                        replica.close();
+                        replicas.set(one, open(places.get(one)));
+                    }
+                    case 3 -> {
+                        Path copy = next();
+                        var unused = replica.checkpoint(copy.resolveSibling(copy.getFileName() + "-sent"));
+                        var unusedToo = Stave.restore(copy.resolveSibling(copy.getFileName() + "-sent"), copy);
+                        replicas.get(1 - one).close();
+                        places.set(1 - one, copy);
+                        replicas.set(1 - one, open(copy));
+                    }
+                    case 4, 5, 6 -> reader.read(replica, random);
+                    case 7, 8 -> catchUp(replica, log.size() - random.nextInt(3), random);
+                    default -> append(new Transaction(List.of(random(random), random(random)), List.of(), false, null));
+                }
+                while (states.size() <= log.size()) {
+                    catchUp(reference, states.size(), new Random(0));
+                    states.add(state(reference));
+                }
+            }
+            long end = log.size();
+            while (reader.reached < end) {
+                int before = log.size();
+                for (Replica replica : replicas) {
+                    catchUp(replica, log.size(), random);
+                }
+                reader.read(replicas.get(0), random);
+                while (log.size() > before && states.size() <= log.size()) {
+                    catchUp(reference, states.size(), new Random(0));
+                    states.add(state(reference));
+                }
+            }
+            return reader.lists;
+        } finally {
+            replicas.forEach(Replica::close);
+        }
+    }
+}

@@ -1,0 +1,252 @@
+package io.stave.server.http;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.stave.Durability;
+import io.stave.server.run.Server;
+import io.stave.server.run.TestServer;
+import io.vertx.core.json.JsonObject;
+import java.io.IOException;
+import java.net.URI;
+import java.net.http.HttpClient;
+import java.net.http.HttpRequest;
+import java.net.http.HttpRequest.BodyPublishers;
+import java.net.http.HttpResponse;
+import java.net.http.HttpResponse.BodyHandlers;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.Iterator;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Clients follow changes over HTTP, by asking again and again or as events. */
+class ChangeFeedTest {
+
+    private static final HttpClient CLIENT = HttpClient.newHttpClient();
+
+    @TempDir
+    private Path directory;
+
+    private Server server;
+
+    @BeforeEach
+    void start() {
+        server = TestServer.in(directory).durability(Durability.SYNC).start();
+    }
+
+    @AfterEach
+    void stop() {
+        server.close();
+    }
+
+    private HttpRequest.Builder request(String path) {
+        return HttpRequest.newBuilder(URI.create("http://localhost:" + server.httpPort() + path));
+    }
+
+    private void put(String key, String value) throws IOException, InterruptedException {
+        HttpRequest put =
+                request("/kv/" + key).PUT(BodyPublishers.ofString(value)).build();
+        assertTrue(CLIENT.send(put, BodyHandlers.discarding()).statusCode() < 300);
+    }
+
+    private void delete(String key) throws IOException, InterruptedException {
+        HttpRequest delete = request("/kv/" + key).DELETE().build();
+        assertTrue(CLIENT.send(delete, BodyHandlers.discarding()).statusCode() < 300);
+    }
+
+    private CompletableFuture<HttpResponse<String>> ask(String query) {
+        return CLIENT.sendAsync(request("/api/v1/changes?" + query).build(), BodyHandlers.ofString());
+    }
+
+    private JsonObject changes(String query) {
+        HttpResponse<String> answer = ask(query).join();
+        assertEquals(200, answer.statusCode(), answer.body());
+        return new JsonObject(answer.body());
+    }
+
+    private static List<String> keys(JsonObject answer) {
+        List<String> keys = new ArrayList<>();
+        for (Object change : answer.getJsonArray("changes")) {
+            JsonObject one = (JsonObject) change;
+            keys.add((one.getBoolean("deleted") ? "-" : "") + one.getString("key"));
+        }
+        return keys;
+    }
+
+    @Test
+    void waitsForTheNextChangeOfThePrefix() throws Exception {
+        put("before", "1");
+        String cursor = changes("prefix=a").getString("cursor");
+        CompletableFuture<HttpResponse<String>> waiting = ask("prefix=a&wait=1m&after=" + cursor);
+        put("b", "1");
+        assertFalse(waiting.isDone());
+        put("a1", "1");
+        JsonObject answer = new JsonObject(waiting.join().body());
+        assertEquals(List.of("a1"), keys(answer));
+        delete("a1");
+        assertEquals(List.of("-a1"), keys(changes("prefix=a&wait=1m&after=" + answer.getString("cursor"))));
+        assertEquals(List.of("b", "a1", "-a1"), keys(changes("wait=1m&after=" + cursor)));
+    }
+
+    @Test
+    void listTellsWhereItsChangesBegin() throws Exception {
+        put("a1", "1");
+        put("a2", "1");
+        HttpResponse<String> list = CLIENT.send(
+                request("/api/v1/keys?prefix=a&limit=1&changes=true").build(), BodyHandlers.ofString());
+        String cursor = new JsonObject(list.body()).getString("changes");
+        assertEquals(List.of(), keys(changes("prefix=a&after=" + cursor)));
+        delete("a2");
+        assertEquals(List.of("-a2"), keys(changes("prefix=a&wait=1m&after=" + cursor)));
+    }
+
+    private static JsonObject entry(JsonObject answer, String list, int place) {
+        return answer.getJsonArray(list).getJsonObject(place);
+    }
+
+    /** An answer has 1 MiB of values, and of longer ones the length. */
+    @Test
+    void valuesComeAsFarAsTheyFit() throws Exception {
+        String cursor = changes("").getString("cursor");
+        put("a", "1");
+        put("b", "x".repeat(600_000));
+        put("c", "x".repeat(600_000));
+        put("d", "x".repeat(2_000_000));
+        delete("a");
+        assertFalse(entry(changes("wait=1m&after=" + cursor), "changes", 0).containsKey("value"));
+        JsonObject first = changes("values=true&wait=1m&after=" + cursor);
+        assertEquals(
+                600_000,
+                entry(first, "changes", first.getJsonArray("changes").size() - 1)
+                        .getBinary("value")
+                        .length);
+        assertTrue(first.getBoolean("more"));
+        JsonObject second = changes("values=true&after=" + first.getString("cursor"));
+        assertEquals(List.of("c", "d", "-a"), keys(second));
+        assertEquals(600_000, entry(second, "changes", 0).getBinary("value").length);
+        assertEquals(2_000_000, entry(second, "changes", 1).getInteger("length"));
+        assertFalse(entry(second, "changes", 1).containsKey("value"));
+        assertFalse(entry(second, "changes", 2).containsKey("value"));
+    }
+
+    @Test
+    void listHasValuesInPagesThatFit() throws Exception {
+        for (int i = 0; i < 5; i++) {
+            put("a" + i, String.valueOf(i).repeat(500_000));
+        }
+        put("b", "x".repeat(2_000_000));
+        String cursor = "";
+        List<Integer> lengths = new ArrayList<>();
+        while (cursor != null) {
+            HttpResponse<String> list =
+                    CLIENT.send(request("/api/v1/keys?values=true" + cursor).build(), BodyHandlers.ofString());
+            assertEquals(200, list.statusCode(), list.body());
+            assertTrue(list.body().length() < 2_000_000);
+            JsonObject page = new JsonObject(list.body());
+            for (int i = 0; i < page.getJsonArray("keys").size(); i++) {
+                JsonObject entry = entry(page, "keys", i);
+                assertTrue(entry.getLong("version") > 0);
+                byte[] value = entry.getBinary("value");
+                assertTrue(value == null || value[0] == '0' + lengths.size());
+                lengths.add(value == null ? -entry.getInteger("length") : value.length);
+            }
+            cursor = page.containsKey("cursor") ? "&cursor=" + page.getString("cursor") : null;
+        }
+        assertEquals(List.of(500_000, 500_000, 500_000, 500_000, 500_000, -2_000_000), lengths);
+    }
+
+    @Test
+    void answersWithoutAChangeWhenTheTimeIsOver() throws Exception {
+        String cursor = changes("").getString("cursor");
+        JsonObject answer = changes("wait=1&after=" + cursor);
+        assertEquals(List.of(), keys(answer));
+        put("a", "1");
+        assertEquals(List.of("a"), keys(changes("wait=1m&after=" + answer.getString("cursor"))));
+    }
+
+    @Test
+    void cursorSurvivesARestartAndPagesGoOn() throws Exception {
+        String cursor = changes("").getString("cursor");
+        for (int i = 0; i < 5; i++) {
+            put("key" + i, "1");
+        }
+        delete("key0");
+        server.close();
+        start();
+        List<String> keys = new ArrayList<>();
+        boolean more = true;
+        while (more) {
+            JsonObject page = changes("limit=2&after=" + cursor);
+            keys.addAll(keys(page));
+            cursor = page.getString("cursor");
+            more = page.getBoolean("more");
+        }
+        keys.remove("key0"); // an earlier change may be shown
+        assertEquals(List.of("key1", "key2", "key3", "key4", "-key0"), keys);
+    }
+
+    @Test
+    void cursorOfAnotherStoreIsRefused(@TempDir Path other) throws Exception {
+        String cursor = changes("").getString("cursor");
+        server.close();
+        server = TestServer.in(other).start();
+        HttpResponse<String> answer = ask("after=" + cursor).join();
+        assertEquals(410, answer.statusCode(), answer.body());
+        assertEquals(410, ask("values=true&after=" + cursor).join().statusCode());
+        assertEquals(400, ask("after=nonsense").join().statusCode());
+        assertEquals(400, ask("values=true&after=nonsense").join().statusCode());
+        assertEquals(400, ask("wait=soon").join().statusCode());
+    }
+
+    @Test
+    void eventsComeAndGoOnBehindTheLast() throws Exception {
+        HttpRequest events =
+                request("/api/v1/changes").header("Accept", "text/event-stream").build();
+        String last;
+        try (Stream<String> lines = CLIENT.send(events, BodyHandlers.ofLines()).body()) {
+            Iterator<String> next = lines.iterator();
+            String first = next.next();
+            assertTrue(first.startsWith("id: "), first);
+            assertEquals(List.of(), keys(data(next.next())));
+            assertEquals("", next.next());
+            put("a", "1");
+            last = next.next().substring("id: ".length());
+            assertEquals(List.of("a"), keys(data(next.next())));
+        }
+        put("b", "1");
+        HttpRequest again = request("/api/v1/changes")
+                .header("Accept", "text/event-stream")
+                .header("Last-Event-ID", last)
+                .build();
+        try (Stream<String> lines = CLIENT.send(again, BodyHandlers.ofLines()).body()) {
+            Iterator<String> next = lines.iterator();
+            String unused = next.next();
+            assertEquals(List.of("b"), keys(data(next.next())));
+        }
+    }
+
+    private static JsonObject data(String line) {
+        assertTrue(line.startsWith("data: "), line);
+        return new JsonObject(line.substring("data: ".length()));
+    }
+
+    @Test
+    void stopOfTheServerEndsTheWait() {
+        String cursor = changes("").getString("cursor");
+        CompletableFuture<HttpResponse<String>> waiting = ask("wait=1m&after=" + cursor);
+        // The connection is there when the next answer has come.
+        String unused = changes("").getString("cursor");
+        long began = System.nanoTime();
+        server.close();
+        assertTrue(System.nanoTime() - began < 7_000_000_000L);
+        assertTrue(waiting.handle((answer, failure) -> true).join());
+        start();
+    }
+}

@@ -1,0 +1,354 @@
+package io.stave.server.migrate;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.junit.jupiter.api.Assertions.assertArrayEquals;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.stave.Durability;
+import io.stave.cli.common.CommandException;
+import io.stave.replica.local.LocalStore;
+import io.stave.server.migrate.NamespaceCopy.Manner;
+import io.stave.server.run.Server;
+import io.stave.server.run.TestServer;
+import io.stave.service.Key;
+import io.stave.service.KeyValueService.Consistency;
+import io.stave.service.KeyValueService.Item;
+import io.stave.service.Namespace;
+import io.stave.service.Value;
+import java.io.BufferedReader;
+import java.io.ByteArrayOutputStream;
+import java.io.IOException;
+import java.io.InputStreamReader;
+import java.io.UncheckedIOException;
+import java.net.InetAddress;
+import java.net.ServerSocket;
+import java.net.Socket;
+import java.net.URI;
+import java.net.http.HttpClient;
+import java.net.http.HttpRequest;
+import java.net.http.HttpRequest.BodyPublishers;
+import java.net.http.HttpResponse;
+import java.net.http.HttpResponse.BodyHandlers;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Map;
+import java.util.Queue;
+import java.util.Random;
+import java.util.TreeMap;
+import java.util.concurrent.ConcurrentLinkedQueue;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import redis.clients.jedis.Jedis;
+
+/** The copy of a namespace, one request after the other. */
+class NamespaceCopyTest {
+
+    private static final HttpClient CLIENT = HttpClient.newHttpClient();
+
+    @TempDir
+    private Path directory;
+
+    private Server server;
+    private LocalStore store;
+
+    @BeforeEach
+    void start() {
+        server = TestServer.in(directory.resolve("source")).start();
+        open();
+    }
+
+    private void open() {
+        store = LocalStore.open(directory.resolve("copy/store"), Durability.OS, Map.of());
+    }
+
+    @AfterEach
+    void stop() {
+        store.close();
+        server.close();
+    }
+
+    private static HttpResponse<byte[]> send(Server to, String method, String path, byte[] body, String... headers)
+            throws IOException, InterruptedException {
+        HttpRequest.Builder request = HttpRequest.newBuilder(URI.create("http://127.0.0.1:" + to.httpPort() + path))
+                .method(method, BodyPublishers.ofByteArray(body));
+        if (headers.length > 0) {
+            request.headers(headers);
+        }
+        return CLIENT.send(request.build(), BodyHandlers.ofByteArray());
+    }
+
+    private static void put(Server to, String key, byte[] value, String... headers)
+            throws IOException, InterruptedException {
+        assertEquals(200, send(to, "PUT", "/kv/" + key, value, headers).statusCode());
+    }
+
+    private void put(String key, String value) throws IOException, InterruptedException {
+        put(server, key, value.getBytes(UTF_8));
+    }
+
+    private static SourceServer at(int port) throws IOException {
+        Address address = Address.of("http://127.0.0.1:" + port, "http", 0, "");
+        return new SourceServer(new ServerClient(address, null, Trust.with(null)));
+    }
+
+    private NamespaceCopy copy(int port, int limit) throws IOException {
+        return new NamespaceCopy(at(port), store, Namespace.DEFAULT, new Manner(limit, 0));
+    }
+
+    private static void complete(NamespaceCopy copy) throws IOException {
+        do {
+            copy.step(0);
+        } while (!copy.isComplete());
+    }
+
+    /** Follows until a key has a value; the last change may not have reached the feed when its write is answered. */
+    private void until(NamespaceCopy copy, String key, String value) throws IOException {
+        while (!value.equals(all().get(key))) {
+            copy.step(1_000);
+        }
+    }
+
+    private Map<String, String> all() {
+        Map<String, String> found = new TreeMap<>();
+        for (Item item : store.list(Namespace.DEFAULT, new byte[0], null, 1_000, true, Consistency.ONE)
+                .join()
+                .items()) {
+            found.put(new String(item.key(), UTF_8), new String(item.value().bytes(), UTF_8));
+        }
+        return found;
+    }
+
+    private static byte[] random(int length) {
+        byte[] bytes = new byte[length];
+        new Random(length).nextBytes(bytes);
+        return bytes;
+    }
+
+    private static List<Object> answer(Server from, String key) throws IOException, InterruptedException {
+        HttpResponse<byte[]> answer = send(from, "GET", "/kv/" + key, new byte[0], "Accept-Encoding", "gzip");
+        return List.of(
+                answer.statusCode(),
+                Arrays.hashCode(answer.body()),
+                answer.headers().firstValue("Content-Type"),
+                answer.headers().firstValue("Content-Encoding"),
+                answer.headers().firstValue("Stave-Expires"));
+    }
+
+    @Test
+    void copyIsServedAsTheSourceWas() throws Exception {
+        List<String> keys = List.of("text", "%00%ff", "short?ttl=1h", "long?ttl=2h", "m1", "m2", "m3", "hash", "odd");
+        for (boolean follows : new boolean[] {false, true}) { // from a list, and then from changes
+            byte[] some = {(byte) (follows ? 1 : 0)};
+            put(server, "text", some, "Content-Type", "text/css", "Content-Encoding", "gzip");
+            put(server, "%00%ff", some);
+            put(server, "short?ttl=1h", some);
+            put(server, "long?ttl=2h", random(follows ? 2_500_000 : 3_000_000), "Content-Type", "image/png");
+            for (String key : List.of("m1", "m2", "m3")) {
+                put(server, key, random(follows ? 700_000 : 800_000)); // an answer has one of them
+            }
+            try (Jedis redis = new Jedis("127.0.0.1", server.redisPort())) {
+                redis.hset("hash", "name", follows ? "lamp" : "table");
+                redis.hset("odd".getBytes(UTF_8), new byte[] {-1}, some);
+                redis.set("last", String.valueOf(follows));
+            }
+            NamespaceCopy copy = copy(server.httpPort(), 1_000);
+            complete(copy);
+            until(copy, "last", String.valueOf(follows));
+            store.close();
+            try (Server second = TestServer.in(directory.resolve("copy")).start()) {
+                for (String key : keys) {
+                    String path = key.split("\\?")[0];
+                    assertEquals(answer(server, path), answer(second, path), path);
+                }
+            }
+            open();
+        }
+    }
+
+    @Test
+    void copyNeverHasAPartOfABatch() throws Exception {
+        put("end", "");
+        NamespaceCopy copy = copy(server.httpPort(), 2);
+        complete(copy);
+        for (int i = 0; i < 10; i++) {
+            String batch = "[{'op':'put','key':'a','value':'%d'},{'op':'put','key':'b','value':'%d'},"
+                    + "{'op':'put','key':'c','value':'%d'}]";
+            byte[] body =
+                    batch.replace('\'', '"').replace("%d", String.valueOf(i)).getBytes(UTF_8);
+            assertEquals(200, send(server, "POST", "/api/v1/batch", body).statusCode());
+        }
+        put("end", "1");
+        while (!"1".equals(all().get("end"))) {
+            copy.step(1_000);
+            Map<String, String> found = all();
+            assertEquals(found.get("a"), found.get("b"));
+            assertEquals(found.get("a"), found.get("c"));
+        }
+        assertEquals(Map.of("a", "9", "b", "9", "c", "9", "end", "1"), all());
+    }
+
+    /** A list shows it too, which the changes would lag behind otherwise. */
+    @Test
+    void copyHasWhatTheServerHasNotForcedYet() throws Exception {
+        put("a", "1");
+        NamespaceCopy copy = copy(server.httpPort(), 10);
+        complete(copy);
+        for (int i = 0; i < 5; i++) {
+            put("a", "next" + i);
+            copy.step(0);
+            assertEquals(Map.of("a", "next" + i), all());
+        }
+    }
+
+    @Test
+    void goesOnWhereItWas() throws Exception {
+        for (int i = 0; i < 5; i++) {
+            put("key" + i, "1");
+        }
+        copy(server.httpPort(), 2).step(0);
+        store.close();
+        open();
+        NamespaceCopy second = copy(server.httpPort(), 2);
+        complete(second);
+        assertEquals(3, second.copied()); // the list went on
+        store.close();
+        put("key1", "2");
+        open();
+        NamespaceCopy third = copy(server.httpPort(), 2);
+        until(third, "key1", "2");
+        assertEquals(1, third.copied());
+        assertEquals(5, all().size());
+    }
+
+    @Test
+    void listsAgainAndDeletesWhatIsGoneIfChangesAreLost() throws Exception {
+        for (String key : List.of("a", "b", "d", "e", "g")) {
+            put(key, "1");
+        }
+        complete(copy(server.httpPort(), 2));
+        try (Server other = TestServer.in(directory.resolve("other")).start()) {
+            for (String key : List.of("b", "c", "e", "f")) {
+                put(other, key, new byte[] {'2'});
+            }
+            NamespaceCopy copy = copy(other.httpPort(), 2); // its cursors are of other data
+            copy.step(0);
+            assertFalse(copy.isComplete());
+            complete(copy);
+            assertEquals(Map.of("b", "2", "c", "2", "e", "2", "f", "2"), all());
+        }
+    }
+
+    @Test
+    void serverWithoutKeysDoesNotEmptyTheCopy() throws Exception {
+        put("a", "1");
+        complete(copy(server.httpPort(), 2));
+        try (Server other = TestServer.in(directory.resolve("other")).start()) {
+            NamespaceCopy copy = copy(other.httpPort(), 2);
+            copy.step(0);
+            assertThrows(CommandException.class, () -> copy.step(0));
+            assertEquals(Map.of("a", "1"), all());
+        }
+    }
+
+    /** Answers in order, each for a path that has a part; an answer may end too early. */
+    private record Said(String path, int status, byte[] body, int sent) {
+
+        Said(String path, String json) {
+            this(path, 200, json.replace('\'', '"').getBytes(UTF_8), json.length());
+        }
+    }
+
+    /** Stands for a server: gives each connection one answer, and closes it. */
+    private static ServerSocket script(Queue<Said> answers, List<String> ranges) throws IOException {
+        ServerSocket script = new ServerSocket(0, 10, InetAddress.getLoopbackAddress());
+        Thread thread = new Thread(() -> {
+            while (!answers.isEmpty()) {
+                try (Socket client = script.accept();
+                        BufferedReader in = new BufferedReader(new InputStreamReader(client.getInputStream(), UTF_8))) {
+                    Said said = answers.remove();
+                    int status = in.readLine().contains(said.path) ? said.status : 400;
+                    for (String line = in.readLine(); !line.isEmpty(); line = in.readLine()) {
+                        if (line.startsWith("Range: ")) {
+                            ranges.add(line);
+                        }
+                    }
+                    String head =
+                            "HTTP/1.1 " + status + " so\r\nConnection: close\r\nContent-Length: " + said.body.length;
+                    client.getOutputStream().write((head + "\r\n\r\n").getBytes(UTF_8));
+                    client.getOutputStream().write(said.body, 0, said.sent);
+                } catch (IOException e) {
+                    throw new UncheckedIOException(e);
+                }
+            }
+        });
+        thread.setDaemon(true);
+        thread.start();
+        return script;
+    }
+
+    /** A cluster may show a newer value than that of the change, which may be a part of a batch. */
+    @Test
+    void waitsForTheBatchOfANewerValue() throws Exception {
+        String b = "{'key':'b','version':5,'deleted':false,'value':'MQ==','encoding':'base64'}";
+        Queue<Said> answers = new ConcurrentLinkedQueue<>(List.of(
+                new Said(
+                        "changes",
+                        "{'changes':[{'key':'a','version':4,'value_version':6,'deleted':false,"
+                                + "'value':'MQ==','encoding':'base64'}," + b + "],'cursor':'c1','more':false}"),
+                new Said("after=c1", "{'changes':[],'cursor':'c2','more':false}"),
+                new Said(
+                        "after=c2",
+                        "{'changes':[" + b.replace("'b','version':5", "'a','version':6")
+                                + "],'cursor':'c3','more':false}"),
+                new Said(
+                        "after=c3",
+                        "{'changes':[{'key':'a','version':7,'deleted':false,'expires':"
+                                + "'2020-01-01T00:00:00Z'}],'cursor':'c4','more':false}")));
+        complete(copy(server.httpPort(), 10));
+        try (ServerSocket script = script(answers, new ArrayList<>())) {
+            NamespaceCopy copy =
+                    new NamespaceCopy(at(script.getLocalPort()), store, Namespace.DEFAULT, new Manner(10, 60_000));
+            for (int i = 0; i < 2; i++) {
+                copy.step(0);
+                assertEquals(Map.of(), all());
+                assertFalse(copy.isComplete());
+            }
+            copy.step(0);
+            assertEquals(Map.of("a", "1", "b", "1"), all());
+            assertTrue(copy.isComplete());
+            copy.step(0); // it has expired, and no change will say so
+            assertEquals(Map.of("b", "1"), all());
+        }
+    }
+
+    @Test
+    void longValueGoesOnWhereTheConnectionWasLost() throws Exception {
+        byte[] value = random(2_500_000);
+        byte[] rest = Arrays.copyOfRange(value, 1_500_000, value.length);
+        Queue<Said> answers = new ConcurrentLinkedQueue<>(List.of(
+                new Said("/keys", "{'keys':[{'key':'a','version':4,'length':2500000}],'changes':'c0'}"),
+                new Said("/kv/", 206, value, 1_500_000),
+                new Said("/kv/", 206, rest, rest.length)));
+        List<String> ranges = new ArrayList<>();
+        try (ServerSocket script = script(answers, ranges)) {
+            copy(script.getLocalPort(), 10).step(0);
+        }
+        assertEquals(List.of("Range: bytes=0-", "Range: bytes=1500000-"), ranges);
+        Value found = store.get(Key.of(Namespace.DEFAULT, new byte[] {'a'}), Consistency.ONE)
+                .join();
+        ByteArrayOutputStream bytes = new ByteArrayOutputStream();
+        try (var download = store.open(found)) {
+            while (bytes.size() < found.length()) {
+                bytes.writeBytes(download.read(bytes.size(), 1 << 20).join());
+            }
+        }
+        assertArrayEquals(value, bytes.toByteArray());
+    }
+}
