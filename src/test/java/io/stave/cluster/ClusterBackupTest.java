@@ -1,5 +1,6 @@
 package io.stave.cluster;
 
+import static io.stave.cluster.TestNodes.until;
 import static java.nio.charset.StandardCharsets.US_ASCII;
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
@@ -38,9 +39,7 @@ import java.util.Map;
 import java.util.Random;
 import java.util.concurrent.CancellationException;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
-import java.util.function.BooleanSupplier;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
@@ -85,16 +84,6 @@ class ClusterBackupTest {
     @AfterEach
     void close() {
         nodes.forEach(ReplicatedStore::close);
-    }
-
-    private static void until(BooleanSupplier condition) {
-        try {
-            while (!condition.getAsBoolean()) {
-                TimeUnit.MILLISECONDS.sleep(10);
-            }
-        } catch (InterruptedException e) {
-            throw new AssertionError("it never came about", e);
-        }
     }
 
     private static Key key(String name) {

@@ -25,6 +25,7 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
+import java.util.function.Supplier;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -141,8 +142,13 @@ class LossTest extends TestNodes {
         }
         divide(1);
         assertEquals(1, run(0, new Add(key("counter"), 1)));
-        until(() -> nodes.get(0).shardList().get(0).voters() == 3);
-        List<String> replicas = nodes.get(0).shardList().get(0).nodes();
+        // All five have a replica at first. The map is written when only those are left that stay.
+        Supplier<List<PeerId>> placed =
+                () -> nodes.get(0).shards().map().shards().get(0).all();
+        until(() -> placed.get().size() == 3);
+        List<String> replicas = placed.get().stream()
+                .map(replica -> replica.getEndpoint().toString())
+                .toList();
         assertEquals(3, nodes.get(0).replicas(3, 60_000).join());
         List<ReplicatedStore> lost = nodes.stream()
                 .filter(node -> replicas.subList(0, 2).contains(address(node)))

@@ -1,5 +1,6 @@
 package io.stave.cluster;
 
+import static io.stave.cluster.TestNodes.until;
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static java.nio.charset.StandardCharsets.US_ASCII;
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
@@ -44,8 +45,6 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletionException;
-import java.util.concurrent.TimeUnit;
-import java.util.function.BooleanSupplier;
 import java.util.function.Predicate;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
@@ -176,16 +175,6 @@ class MembersTest {
 
     private static boolean all(List<MemberState> members, Predicate<MemberState> what) {
         return members.size() == COUNT && members.stream().allMatch(what);
-    }
-
-    private static void until(BooleanSupplier condition) {
-        try {
-            while (!condition.getAsBoolean()) {
-                TimeUnit.MILLISECONDS.sleep(10);
-            }
-        } catch (InterruptedException e) {
-            throw new AssertionError("it never came about", e);
-        }
     }
 
     private static Result run(int node, Command command) {

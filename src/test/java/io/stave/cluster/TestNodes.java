@@ -1,6 +1,7 @@
 package io.stave.cluster;
 
 import static java.nio.charset.StandardCharsets.US_ASCII;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.stave.cluster.machine.Machine;
 import io.stave.cluster.route.ShardMap.Part;
@@ -172,9 +173,12 @@ public abstract class TestNodes {
                         == count));
     }
 
+    /** Fails before the test's own time is up, for then the summary of a build names the line that has waited. */
     static void until(BooleanSupplier condition) {
+        long end = System.nanoTime() + TimeUnit.MINUTES.toNanos(4);
         try {
             while (!condition.getAsBoolean()) {
+                assertTrue(System.nanoTime() - end < 0, "it never came about");
                 TimeUnit.MILLISECONDS.sleep(10);
             }
         } catch (InterruptedException e) {
