@@ -48,6 +48,8 @@ final class ClusterClients implements AutoCloseable {
     private final ConcurrentMap<String, SlotVersions> versions = new ConcurrentHashMap<>();
     private final ConcurrentMap<String, Long> complaints = new ConcurrentHashMap<>();
     private final List<LockHistory> locks = List.of(new LockHistory(), new LockHistory());
+    private final ConcurrentMap<Integer, Allowance> allowances = new ConcurrentHashMap<>();
+    private final boolean scripts;
     private final PlainWrites plain = new PlainWrites();
     private final List<Thread> threads = new ArrayList<>();
     private final List<NodeWatch> watches = new ArrayList<>();
@@ -72,7 +74,14 @@ final class ClusterClients implements AutoCloseable {
     /** Of all acknowledged writes, when the last one began. Guarded by this. */
     private long latest;
 
-    ClusterClients(List<InetSocketAddress> http, List<InetSocketAddress> redis, SplittableRandom random) {
+    /**
+     * Creates them.
+     *
+     * @param release the class path that the nodes begin with: an earlier release runs no scripts
+     */
+    ClusterClients(
+            List<InetSocketAddress> http, List<InetSocketAddress> redis, String release, SplittableRandom random) {
+        this.scripts = release.endsWith(System.getProperty("java.class.path"));
         this.http = http;
         this.redis = redis;
         for (int i = 0; i < http.size(); i++) {
@@ -163,7 +172,13 @@ final class ClusterClients implements AutoCloseable {
 
     Errand lock(int client, String name) {
         int which = client % LOCKS;
-        return new LockErrand("{lock-" + which + "}", locks.get(which), name);
+        return new LockErrand("{lock-" + which + "}", locks.get(which), name, scripts);
+    }
+
+    Errand limiter() {
+        return scripts
+                ? new ScriptErrand(number -> allowances.computeIfAbsent(number, unused -> new Allowance()))
+                : (at, random) -> true;
     }
 
     /** Sends a request to one node after the other until it is answered. */

@@ -64,6 +64,20 @@ class ClusterPromisesTest {
     }
 
     @Test
+    void eachTurnOfALimitIsGrantedOnce() {
+        Allowance allowance = new Allowance();
+        long first = allowance.ask();
+        allowance.answered(2, allowance.ask()); // both were under way
+        allowance.answered(1, first);
+        long before = allowance.ask();
+        breaks(() -> allowance.answered(2, 0));
+        breaks(() -> allowance.answered(4, before));
+        allowance.refused();
+        breaks(() -> allowance.answered(3, before));
+        breaks(() -> allowance.answered(0, allowance.ask()));
+    }
+
+    @Test
     void aLockHasOneHolderAtATime() {
         LockHistory lock = new LockHistory();
         lock.taken("first", 0, seconds(1), seconds(3), 10);

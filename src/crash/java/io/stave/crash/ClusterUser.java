@@ -44,6 +44,7 @@ final class ClusterUser {
         this.errands = List.of(
                 new ExpiringKey.Writer("expiring-" + number + "-"),
                 clients.lock(number, name),
+                clients.limiter(),
                 new Pipeline("own-" + number),
                 new ChangesErrand("{followed-" + number + "}"),
                 repeated);

@@ -24,7 +24,7 @@ final class JudgedCluster implements AutoCloseable {
         List<String> options = new ArrayList<>(List.of("-Xmx128m"));
         options.addAll(rules);
         this.cluster = new TestCluster(directory, true, options, release);
-        this.clients = new ClusterClients(cluster.http(), cluster.redis(), random);
+        this.clients = new ClusterClients(cluster.http(), cluster.redis(), release, random);
         this.judge = new ClusterJudge(clients);
         cluster.clients(clients);
         clients.start();

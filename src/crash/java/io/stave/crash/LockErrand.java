@@ -18,12 +18,17 @@ final class LockErrand implements Errand {
     private static final int LIFE_SECONDS = 2;
     private static final long LIFE_NANOS = TimeUnit.SECONDS.toNanos(LIFE_SECONDS);
 
+    /** As libraries for Redis release a lock; nil if it is somebody else's. */
+    private static final String RELEASE =
+            "if redis.call('get', KEYS[1]) == ARGV[1] then return redis.call('del', KEYS[1]) end";
+
     /** The lock that this client has; the version is 0 if it was taken over the Redis protocol. */
     private record Held(String by, long version, long until) {}
 
     private final String key;
     private final LockHistory history;
     private final String name;
+    private final boolean scripts;
     private int count;
     private @Nullable Held held;
 
@@ -32,8 +37,10 @@ final class LockErrand implements Errand {
      *
      * @param key of the lock, with braces
      * @param name of the client
+     * @param scripts whether the nodes run scripts
      */
-    LockErrand(String key, LockHistory history, String name) {
+    LockErrand(String key, LockHistory history, String name, boolean scripts) {
+        this.scripts = scripts;
         this.key = key;
         this.history = history;
         this.name = name;
@@ -110,6 +117,11 @@ final class LockErrand implements Errand {
         history.released(now.by, System.nanoTime());
         if (now.version != 0) {
             Answer answer = at.web().call(Request.http("DELETE", key, "", "If-Match: \"" + now.version + "\""));
+            requireHeld(answer, now);
+            return !answer.isRefused();
+        }
+        if (scripts && count % 2 == 0) {
+            Answer answer = at.redis().call("EVAL \"" + RELEASE + "\" 1 " + key + " " + token(now.by));
             requireHeld(answer, now);
             return !answer.isRefused();
         }
