@@ -77,6 +77,7 @@ class HttpTroubleTest {
 
     private final AtomicInteger busyCommits = new AtomicInteger();
 
+    private volatile Runnable executing = () -> {};
     private volatile Throwable failure;
     private volatile Throwable damage;
     private LocalStore store;
@@ -134,6 +135,9 @@ class HttpTroubleTest {
                         return CompletableFuture.failedFuture(failure);
                     }
                     try {
+                        if (method.getName().equals("execute")) {
+                            executing.run();
+                        }
                         Object result = method.invoke(store, arguments);
                         return result instanceof Upload upload
                                 ? busy(upload)
@@ -199,6 +203,26 @@ class HttpTroubleTest {
         HttpResponse<String> response = putWith(new ServiceException(reason, "said why"));
         assertEquals("{\"error\":\"" + reason + "\",\"message\":\"said why\"}\n", response.body());
         return response;
+    }
+
+    @Test
+    void aWriteIsAnsweredThoughOthersHaveTakenAllMemoryMeanwhile() {
+        executing = () -> {
+            for (long bytes = Integer.MAX_VALUE; bytes > 0; ) {
+                bytes = memory.take(bytes) ? bytes : bytes / 2;
+            }
+        };
+        HttpResponse<String> response = send("PUT", "/kv/a", "x".repeat(Memory.UNCOUNTED));
+        assertEquals(200, response.statusCode(), response.body());
+    }
+
+    @Test
+    void aBatchThatIsNotAtomicSaysHowMuchHasTakenEffect() {
+        executing = () -> failure = new ServiceException(Reason.DISK_FULL, "nothing was written");
+        HttpResponse<String> response = send("POST", "/api/v1/batch?atomic=false", """
+                {"operations": [{"op": "put", "key": "a", "value": "1"}, {"op": "put", "key": "b", "value": "2"}]}""");
+        assertEquals(507, response.statusCode());
+        assertTrue(response.body().contains("1 of 2 operations have taken effect"), response.body());
     }
 
     @Test

@@ -353,8 +353,10 @@ public final class Exchange {
 
     /** Answers with bytes. */
     public void send(int status, CharSequence contentType, byte[] body) {
-        // A refusal is short, and has to be sent in any case.
-        if (!memory.take(body.length) && status < 400) {
+        if (status >= 400 || !isHead() && !request.method().equals(HttpMethod.GET)) {
+            // A refusal has to be sent in any case, and so has the answer to a write, which has taken effect.
+            memory.add(body.length);
+        } else if (!memory.take(body.length)) {
             throw MemoryQueue.tooLittle();
         }
         response.setStatusCode(status).putHeader(HttpHeaders.CONTENT_TYPE, contentType);

@@ -42,6 +42,12 @@ public final class RequestMemory {
         return taken;
     }
 
+    /** Takes note of bytes that cannot be refused. */
+    void add(long bytes) {
+        share.add(bytes);
+        held += bytes;
+    }
+
     /** Gives back some of what was taken, if the end of the request has not done so. */
     public void give(long bytes) {
         long some = Math.min(bytes, held);

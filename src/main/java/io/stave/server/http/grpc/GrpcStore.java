@@ -331,7 +331,7 @@ public final class GrpcStore {
 
     private void batch(GrpcCall call, BatchRequest request) {
         Namespace namespace = admit(call, Right.WRITE, request.getNamespace());
-        Operations operations = new Operations(namespace, shared.service().now());
+        Operations operations = new Operations(namespace);
         for (Operation operation : request.getOperationsList()) {
             add(operations, key(call, namespace, operation.getKey()), operation);
         }

@@ -17,6 +17,7 @@ import io.stave.service.KeyValueService.Item;
 import io.stave.service.KeyValueService.Page;
 import io.stave.service.Namespace;
 import io.stave.service.Result;
+import io.stave.service.ServiceException;
 import io.stave.service.Transaction;
 import io.stave.service.Transaction.Idempotency;
 import io.stave.service.Transaction.Outcome;
@@ -197,7 +198,7 @@ public final class ManyKeys {
     }
 
     private void execute(Exchange exchange, Namespace namespace, Consistency consistency, byte[] body) {
-        Operations batch = Operations.parse(namespace, body, shared.service().now());
+        Operations batch = Operations.parse(namespace, body);
         batch.takeMemory(exchange);
         batch.operations().forEach(operation -> hotKeys.asked(namespace, operation.key()));
         String name = exchange.header(IDEMPOTENCY_KEY);
@@ -241,7 +242,22 @@ public final class ManyKeys {
         return CompletableFuture.allOf(outcomes.toArray(CompletableFuture<?>[]::new))
                 .thenApply(done -> outcomes.stream()
                         .map(outcome -> outcome.join().result())
-                        .toList());
+                        .toList())
+                .exceptionallyCompose(failure -> CompletableFuture.failedFuture(inPart(failure, outcomes)));
+    }
+
+    /** A refusal says that nothing was written, which is true of its own command alone. */
+    private static Throwable inPart(Throwable failure, List<CompletableFuture<Outcome>> outcomes) {
+        long done = outcomes.stream()
+                .filter(outcome -> !outcome.isCompletedExceptionally())
+                .count();
+        return done > 0 && ServiceException.cause(failure) instanceof ServiceException refusal
+                ? new ServiceException(
+                        refusal.reason(),
+                        done + " of " + outcomes.size() + " operations have taken effect; of another one: "
+                                + refusal.getMessage(),
+                        refusal)
+                : failure;
     }
 
     private void answer(Exchange exchange, Operations batch, List<Result> results, Consistency consistency) {

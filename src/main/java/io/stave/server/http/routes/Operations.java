@@ -58,7 +58,6 @@ public final class Operations {
     public record Operation(Kind kind, Key key) {}
 
     private final Namespace namespace;
-    private final long now;
     private final List<Operation> operations = new ArrayList<>();
     private final List<Command> commands = new ArrayList<>();
     private final List<Requirement> requirements = new ArrayList<>();
@@ -66,15 +65,14 @@ public final class Operations {
     /** For each requirement, the place of its operation. */
     private final List<Integer> places = new ArrayList<>();
 
-    /** A batch without operations yet; its values live from now on, in milliseconds since 1970. */
-    public Operations(Namespace namespace, long now) {
+    /** A batch without operations yet. */
+    public Operations(Namespace namespace) {
         this.namespace = namespace;
-        this.now = now;
     }
 
-    /** Reads a batch; its values live from now on, in milliseconds since 1970. */
-    static Operations parse(Namespace namespace, byte[] body, long now) {
-        Operations batch = new Operations(namespace, now);
+    /** Reads a batch. */
+    static Operations parse(Namespace namespace, byte[] body) {
+        Operations batch = new Operations(namespace);
         requireUtf8(body);
         try (JsonParser json = Json.FACTORY.createParser(body)) {
             boolean wrapped = json.nextToken() == JsonToken.START_OBJECT;
@@ -278,7 +276,7 @@ public final class Operations {
             }
             String kept = Representation.kept(contentType, contentEncoding);
             byte[] bytes = base64 ? RequestTarget.base64("value", value) : value.getBytes(StandardCharsets.UTF_8);
-            long expiry = ValueWriter.expiry(ttl, now);
+            long expiry = ValueWriter.expiry(ttl);
             return HashJson.isNamed(type)
                     ? new Command.Put(place, HashJson.parse(bytes), expiry)
                     : new Command.Put(place, bytes, kept, expiry, Condition.NONE, false);

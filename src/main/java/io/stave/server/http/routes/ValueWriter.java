@@ -49,7 +49,7 @@ public final class ValueWriter {
         this.memory = memory;
     }
 
-    /** Puts what the body has. */
+    /** Puts what the body has: {@link Put#whole} goes on when a short one has come. */
     public void put(Exchange exchange, Namespace namespace, Key key, Consistency consistency) {
         Put put = new Put(exchange, namespace, key, consistency);
         long length = exchange.contentLength();
@@ -112,7 +112,7 @@ public final class ValueWriter {
             this.isHash = HashJson.isNamed(exchange.target().text("type"));
             this.contentType = isHash ? null : contentType(exchange);
             this.ttl = exchange.target().text("ttl");
-            long unused = expiry(ttl, 0);
+            long unused = expiry(ttl);
             this.idempotencyKey = exchange.header(IDEMPOTENCY_KEY);
         }
 
@@ -144,7 +144,7 @@ public final class ValueWriter {
                     isHash ? HashJson.parse(bytes).bytes() : bytes,
                     null,
                     contentType,
-                    expiry(ttl, shared.service().now()),
+                    expiry(ttl),
                     condition,
                     false,
                     isHash ? Value.Type.HASH : Value.Type.STRING);
@@ -168,7 +168,7 @@ public final class ValueWriter {
 
         @Override
         public void end() {
-            long expiry = expiry(ttl, shared.service().now());
+            long expiry = expiry(ttl);
             Upload whole = upload;
             if (whole != null) {
                 exchange.ask(() -> whole.commit(contentType, expiry, condition), this::answer);
@@ -243,10 +243,9 @@ public final class ValueWriter {
     /**
      * Reads how long a value is to live: in seconds, or like {@code 30s}, {@code 5m}, {@code 2h}, {@code 7d}.
      *
-     * @param now from when on, in milliseconds since 1970
-     * @return when it expires, in milliseconds since 1970; {@link Value#NEVER} for null
+     * @return that as {@link Command#in} has it; {@link Value#NEVER} for null
      */
-    static long expiry(@Nullable String ttl, long now) {
+    static long expiry(@Nullable String ttl) {
         if (ttl == null) {
             return Value.NEVER;
         }

@@ -88,7 +88,7 @@ class ParsersTest {
     }
 
     private static Operations parse(String json) {
-        return Operations.parse(Namespace.DEFAULT, json.getBytes(UTF_8), 0);
+        return Operations.parse(Namespace.DEFAULT, json.getBytes(UTF_8));
     }
 
     /** Either it can be read, or the sender is told what is wrong. */
@@ -162,7 +162,7 @@ class ParsersTest {
             Random random = new Random(seed);
             byte[] changed = whole.clone();
             changed[random.nextInt(changed.length)] = (byte) random.nextInt();
-            read(seed, () -> Operations.parse(Namespace.DEFAULT, changed, 0));
+            read(seed, () -> Operations.parse(Namespace.DEFAULT, changed));
             read(seed, () -> parse(junk(random)));
             read(seed, () -> parse("[{\"op\":\"put\"," + junk(random) + "}]"));
         }
@@ -196,7 +196,7 @@ class ParsersTest {
         for (byte[] bytes : List.of(new byte[] {-19, -96, -67}, new byte[] {-64, -128}, new byte[] {-28})) {
             String json = "[{\"op\":\"delete\",\"key\":\"" + new String(bytes, ISO_8859_1) + "\"}]";
             HttpException refusal = assertThrows(
-                    HttpException.class, () -> Operations.parse(Namespace.DEFAULT, json.getBytes(ISO_8859_1), 0));
+                    HttpException.class, () -> Operations.parse(Namespace.DEFAULT, json.getBytes(ISO_8859_1)));
             assertTrue(refusal.getMessage().contains("byte 24 is not"), refusal.getMessage());
         }
     }
@@ -223,7 +223,7 @@ class ParsersTest {
                 byte[] unused = RequestTarget.decode(other.path());
                 other.allow("key64", "ttl");
                 byte[] unusedToo = other.base64("key64");
-                long unusedExpiry = ValueWriter.expiry(other.text("ttl"), 0);
+                long unusedExpiry = ValueWriter.expiry(other.text("ttl"));
             });
         }
     }
