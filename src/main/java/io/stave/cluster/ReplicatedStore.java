@@ -69,8 +69,8 @@ import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
+import java.util.function.BiConsumer;
 import java.util.function.Consumer;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -192,9 +192,8 @@ public final class ReplicatedStore implements KeyValueService {
             this.shards = new Shards(root, self, node, network, membership::requireNotRemoved, listener::disconnect);
             this.home = shards.home();
             this.members = new Members(shards, control, membership, network, run);
-            this.stats = new NodeStats(() -> Stream.concat(Stream.of(home), shards.here().stream())
-                    .map(shard -> shard.member().replica())
-                    .toList());
+            this.stats = new NodeStats(
+                    () -> shards.allHere().map(LocalShard::replica).toList());
             this.router = new Router(shards);
             this.feed = new ShardFeed(shards, node);
             this.controller = new Controller(shards, members, membership, control);
@@ -321,6 +320,11 @@ public final class ReplicatedStore implements KeyValueService {
         return query.valueBytes() == 0
                 ? feed.ask(query)
                 : feed.ask(query).thenCompose(changed -> PresentValues.add(this, query, changed));
+    }
+
+    @Override
+    public void listen(@Nullable BiConsumer<Transaction, Outcome> applied, @Nullable Consumer<Key> expired) {
+        node.keys().listen(applied, expired, () -> List.copyOf(shards.allHere().toList()));
     }
 
     @Override
@@ -514,6 +518,7 @@ public final class ReplicatedStore implements KeyValueService {
                 .forEach(shard ->
                         shard.resign(() -> shard.member().handOver(PeerId.ANY_PEER, "it is being stopped"), false));
         node.procedures().close();
+        node.keys().close();
         controller.close();
         members.close();
         housekeeping.close();

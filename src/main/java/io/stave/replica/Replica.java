@@ -1,6 +1,7 @@
 package io.stave.replica;
 
 import io.stave.Batch;
+import io.stave.BatchResult;
 import io.stave.Change;
 import io.stave.Durability;
 import io.stave.Options;
@@ -28,7 +29,9 @@ import java.time.Instant;
 import java.time.InstantSource;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.concurrent.Executor;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -57,6 +60,9 @@ public final class Replica extends ReplicaReads implements AutoCloseable {
     private final Round.Encoder encoder;
 
     private final ReplicaChanges changes = new ReplicaChanges(this);
+
+    /** Which keys expire next; null while nobody wants to know. */
+    private final AtomicReference<@Nullable Expiries> expiries = new AtomicReference<>();
 
     private volatile Stave store;
     private volatile ReplicaState state = ReplicaState.NONE;
@@ -151,6 +157,7 @@ public final class Replica extends ReplicaReads implements AutoCloseable {
         Stave opened = opener.get();
         try {
             opened();
+            forgetExpiries();
             long inherited = state.index() > 0 ? 0 : ReplicaState.of(opened).inherited();
             version = inherited == 0 ? 0 : inherited + opened.stats().lastVersion() + 1;
             ahead = inherited;
@@ -177,6 +184,15 @@ public final class Replica extends ReplicaReads implements AutoCloseable {
     /** {@return the changes of its keys, in a cluster} */
     public ReplicaChanges changes() {
         return changes;
+    }
+
+    /** {@return which keys expire next} That is kept track of from the first call on. */
+    Expiries watchExpiries(long memory) {
+        return Objects.requireNonNull(expiries.updateAndGet(known -> known == null ? new Expiries(memory) : known));
+    }
+
+    void forgetExpiries() {
+        expiries.set(null);
     }
 
     /** {@return the version by which clients know a change of a server's key} */
@@ -315,7 +331,12 @@ public final class Replica extends ReplicaReads implements AutoCloseable {
                 if (hasIndex) {
                     batch.put(ReplicaState.APPLIED.stored(), reached.applied());
                 }
-                done.committed(store.apply(batch));
+                BatchResult result = store.apply(batch);
+                Expiries watched = expiries.get();
+                if (watched != null) {
+                    watched.written(done.writes());
+                }
+                done.committed(result);
             }
         } finally {
             batches.writeLock().unlock();

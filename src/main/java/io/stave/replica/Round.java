@@ -110,7 +110,7 @@ abstract class Round extends State {
     /**
      * Applies a transaction. One that is refused or fails leaves nothing behind.
      *
-     * @return what became of it; its versions are known after {@link #commit}
+     * @return what became of it; its versions are known after {@link Replica#commit}
      */
     Outcome apply(Transaction transaction) {
         int before = writes.size();

@@ -146,15 +146,13 @@ public interface KeyValueService extends AutoCloseable {
     CompletableFuture<ChangedKeys> changes(ChangedKeys.Query query);
 
     /**
-     * Says who hears what is done to keys, once it is durable and in that order; he must not wait.
+     * Says who hears what is done to keys, once it is durable and in that order; he must not wait. In a cluster that is
+     * heard on the node that leads the key's shard.
      *
      * @param applied is given each transaction with what became of it; null for nobody
      * @param expired is given each key when it has expired, in less than a second; null for nobody
-     * @throws UnsupportedOperationException in a cluster
      */
-    default void listen(@Nullable BiConsumer<Transaction, Outcome> applied, @Nullable Consumer<Key> expired) {
-        throw new UnsupportedOperationException("a cluster does not tell what is done to its keys");
-    }
+    default void listen(@Nullable BiConsumer<Transaction, Outcome> applied, @Nullable Consumer<Key> expired) {}
 
     /** The server is about to stop: whoever waits for changes is answered now. */
     default void endWaits() {}

@@ -65,7 +65,7 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Who may speak to whom. */
-class NetworkTest {
+public class NetworkTest {
 
     private static final long PATIENCE_MILLIS = 60_000;
 
@@ -80,7 +80,7 @@ class NetworkTest {
     private static final Identity NODE = AUTHORITY.issue("127.0.0.1");
 
     /** Below those that connections are given: a node that is opened again wants its port back. */
-    static int freePort() {
+    public static int freePort() {
         while (true) {
             int port = ThreadLocalRandom.current().nextInt(15_000, 32_000);
             try (ServerSocket socket = new ServerSocket(port, 1, InetAddress.getLoopbackAddress())) {

@@ -174,7 +174,7 @@ public abstract class TestNodes {
     }
 
     /** Fails before the test's own time is up, for then the summary of a build names the line that has waited. */
-    static void until(BooleanSupplier condition) {
+    public static void until(BooleanSupplier condition) {
         long end = System.nanoTime() + TimeUnit.MINUTES.toNanos(4);
         try {
             while (!condition.getAsBoolean()) {

@@ -10,6 +10,7 @@ import io.stave.replica.form.TransactionForm;
 import io.stave.service.ServiceException;
 import io.stave.service.Times;
 import io.stave.service.Transaction;
+import io.stave.service.Transaction.Outcome;
 import java.nio.ByteBuffer;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
@@ -19,13 +20,13 @@ final class Appender {
 
     private final GroupContext context;
     private final Replica replica;
-    private final Node node;
+    private final Node raft;
     private final ReadIndex readIndex;
 
-    Appender(GroupContext context, Replica replica, Node node, ReadIndex readIndex) {
+    Appender(GroupContext context, Replica replica, Node raft, ReadIndex readIndex) {
         this.context = context;
         this.replica = replica;
-        this.node = node;
+        this.raft = raft;
         this.readIndex = readIndex;
     }
 
@@ -54,8 +55,14 @@ final class Appender {
         byte[] entry = timed == transaction ? encoded : TransactionForm.encode(timed);
         TransactionForm.stamp(entry, stamp.ofEntry(), context.node().handOffs().notes());
         Proposal proposal = new Proposal(context.node().pace());
+        if (context.node().keys().isHeard()) {
+            // Before the engine has it, so that the thread that applies the log tells of all entries, in their order.
+            var unused = proposal.answer().thenAccept(answer -> tell(transaction, answer));
+        }
         try {
-            node.apply(new Task(ByteBuffer.wrap(entry), proposal));
+            // JRaft forces it by RaftLog.appendEntries, and sends it to the others through RaftRpc. When a majority
+            // has it, ReplicaMachine.onApply answers the proposal.
+            raft.apply(new Task(ByteBuffer.wrap(entry), proposal));
         } catch (IllegalStateException e) {
             // The node is being closed, and has told the proposal.
         }
@@ -74,6 +81,13 @@ final class Appender {
                 });
     }
 
+    private void tell(Transaction transaction, @Nullable Answer answer) {
+        Outcome outcome = answer == null ? null : answer.outcome();
+        if (outcome != null) {
+            context.node().keys().applied(transaction, outcome);
+        }
+    }
+
     /**
      * Has a late answer about something that expires wait until this node knows that it still leads: where another one
      * does, time has gone on, and what was written may be gone.
@@ -85,7 +99,7 @@ final class Appender {
         return readIndex
                 .reached()
                 .handle((reached, failure) ->
-                        failure == null && node.isLeader() && context.clock().isUnderWay(stamp)
+                        failure == null && raft.isLeader() && context.clock().isUnderWay(stamp)
                                 ? answer
                                 : Answer.refused(Proposal.unknown("another node leads by now")));
     }

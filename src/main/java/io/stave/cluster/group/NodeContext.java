@@ -4,6 +4,7 @@ import io.stave.cluster.control.Recovery;
 import io.stave.cluster.machine.Machine;
 import io.stave.cluster.node.HandOffStore;
 import io.stave.cluster.wire.TransferPace;
+import io.stave.replica.KeyWatch;
 import io.stave.replica.procedures.Procedures;
 import io.stave.service.Namespace;
 import java.nio.file.Path;
@@ -22,6 +23,7 @@ import java.util.concurrent.atomic.AtomicLong;
  * @param epoch how often the cluster has gone on without nodes that were lost, see {@link Recovery}
  * @param forms what all nodes can read
  * @param procedures runs scripts
+ * @param keys tells what is done to keys
  */
 public record NodeContext(
         Executor workers,
@@ -34,7 +36,8 @@ public record NodeContext(
         String region,
         AtomicLong epoch,
         Forms forms,
-        Procedures procedures) {
+        Procedures procedures,
+        KeyWatch keys) {
 
     /** Where writes are that this node keeps for the cluster. */
     public static Path handOffs(Path root) {
@@ -54,6 +57,7 @@ public record NodeContext(
                 region,
                 new AtomicLong(),
                 new Forms(),
-                new Procedures());
+                new Procedures(),
+                new KeyWatch());
     }
 }

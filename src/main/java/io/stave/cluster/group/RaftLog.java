@@ -250,7 +250,7 @@ public final class RaftLog implements LogStorage {
         batch.put(key('c'), indices.array());
     }
 
-    /** Has the store take a batch, after which the log has these bounds. */
+    /** Has the store take a batch and force it, as is its default. After that the log has these bounds. */
     private void commit(Batch batch, long newFirst, long newLast) {
         batch.put(
                 key('b'),

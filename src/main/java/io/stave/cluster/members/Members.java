@@ -31,7 +31,6 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentMap;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -197,7 +196,7 @@ public final class Members implements AutoCloseable {
     /** How far the logs on this node are, by the names that {@link PeerMemory} knows the replicas by. */
     private Map<String, PeerMemory.Log> logs() {
         Map<String, PeerMemory.Log> logs = new HashMap<>();
-        Stream.concat(Stream.of(shards.home()), shards.here().stream()).forEach(shard -> {
+        shards.allHere().forEach(shard -> {
             Member member = shard.member();
             long last = member.firstEntry() + member.logEntries() - 1;
             logs.put(

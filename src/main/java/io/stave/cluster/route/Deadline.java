@@ -4,8 +4,8 @@ import io.stave.cluster.machine.Machine;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Until when a request may be tried again. It is set once, where the request comes in, and holds for all that is done
- * for it: finding the shard, waiting for a leader, and asking one node after the other.
+ * Until when a request may be tried again. The {@link Router} sets it once, for all that is done for the request:
+ * finding the shard, waiting for a leader, and asking one node after the other.
  *
  * @param nanos as {@link Machine#nanos} has it
  */

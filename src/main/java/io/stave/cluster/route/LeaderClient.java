@@ -23,7 +23,7 @@ import java.io.IOException;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicLong;
-import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.BiFunction;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -42,7 +42,8 @@ public final class LeaderClient {
 
     private static final int OVERHEAD = 512;
 
-    private static final int PATIENCE_SECONDS = 10;
+    /** For so long one answer is waited for, whatever is left of the deadline: else it would be uncertain. */
+    private static final int PATIENCE_MILLIS = 10_000;
 
     /** For so long one answer is waited for if the write may be sent again. */
     private static final int SHORT_PATIENCE_MILLIS = 3_000;
@@ -62,7 +63,7 @@ public final class LeaderClient {
     private final ClusterClock clock;
     private final Contact contact;
     private final Supplier<@Nullable PeerId> leads;
-    private final @Nullable LeaderService here;
+    private final @Nullable LeaderService localService;
     private final AtomicLong waiting = new AtomicLong();
 
     /**
@@ -71,17 +72,20 @@ public final class LeaderClient {
      * @param client asks other nodes about this group
      * @param node what all groups on this node share
      * @param leads says who leads, as far as is known
-     * @param here takes transactions when this node leads; null if it is not in the group
+     * @param localService takes transactions when this node leads; null if it is not in the group
      */
     public LeaderClient(
-            ShardClient client, NodeContext node, Supplier<@Nullable PeerId> leads, @Nullable LeaderService here) {
+            ShardClient client,
+            NodeContext node,
+            Supplier<@Nullable PeerId> leads,
+            @Nullable LeaderService localService) {
         this.client = client;
         this.node = node;
         this.machine = node.machine();
         this.clock = node.clock();
         this.contact = node.handOffs().contact(client.group());
         this.leads = leads;
-        this.here = here;
+        this.localService = localService;
     }
 
     /** Has a transaction applied once, or not at all, or says that nobody knows. */
@@ -90,7 +94,11 @@ public final class LeaderClient {
     }
 
     CompletableFuture<Outcome> execute(Transaction transaction, Deadline deadline) {
-        return execute(transaction, false, deadline);
+        return admit(
+                transaction,
+                (entry, sent) -> transaction.mayBeRepeated()
+                        ? new RepeatedWrite(entry, sent, false).send(deadline)
+                        : untilLed(deadline, () -> sendToLeader(entry, sent, PATIENCE_MILLIS)));
     }
 
     /**
@@ -99,7 +107,7 @@ public final class LeaderClient {
      * nobody knows what became of it.
      */
     CompletableFuture<Outcome> executeOrGiveUp(Transaction write, Deadline deadline) {
-        return execute(write, true, deadline);
+        return admit(write, (entry, sent) -> new RepeatedWrite(entry, sent, true).send(deadline));
     }
 
     /** {@return the same as all nodes can read it} */
@@ -111,7 +119,9 @@ public final class LeaderClient {
         return node.forms().has(Forms.LIFETIMES) ? known : known.at(new Times(clock.millis(), 0));
     }
 
-    private CompletableFuture<Outcome> execute(Transaction transaction, boolean givesUp, Deadline deadline) {
+    /** Encodes a transaction and has it sent, unless it is too long or too many wait. */
+    private CompletableFuture<Outcome> admit(
+            Transaction transaction, BiFunction<byte[], Transaction, CompletableFuture<Answer>> send) {
         Transaction sent;
         try {
             sent = readable(transaction);
@@ -130,49 +140,71 @@ public final class LeaderClient {
                     Reason.BUSY, "more writes arrive than the cluster takes; nothing was written, try again soon");
         }
         CompletableFuture<Outcome> done = new CompletableFuture<>();
-        AtomicReference<@Nullable Answer> unknown = new AtomicReference<>();
-        boolean mayBeRepeated = givesUp || transaction.mayBeRepeated();
-        AtomicLong underWay = new AtomicLong();
-        var unused = untilLed(deadline, () -> {
-                    byte[] next = unknown.get() == null ? entry : entry.clone();
-                    long until = clock.millis() + ON_ITS_WAY_MILLIS;
-                    if (givesUp) {
-                        if (contact.isLost()) {
-                            return refused(Reason.UNAVAILABLE, GroupContext.title(client.group()) + " is out of reach");
-                        }
-                        TransactionForm.expire(next, until);
-                    }
-                    return append(next, sent, givesUp ? SHORT_PATIENCE_MILLIS : PATIENCE_SECONDS * 1_000)
-                            .thenApply(answer -> {
-                                if (answer == null || !mayBeRepeated || !isUnknown(answer)) {
-                                    return answer;
-                                }
-                                unknown.set(answer); // and a log may have these bytes, which must not change any more
-                                underWay.set(until);
-                                return null;
-                            });
-                })
-                .whenComplete((answer, failure) -> {
-                    waiting.addAndGet(-bytes);
-                    Answer earlier = unknown.get();
-                    Answer known = answer == null || earlier != null && isUnjudged(answer) ? earlier : answer;
-                    if (known == null) {
-                        done.completeExceptionally(failure);
-                    } else if (known.refusal() != null) {
-                        long left = givesUp ? underWay.get() + CLOCKS_DIFFER_MILLIS - clock.millis() : 0;
-                        after(left, () -> done.completeExceptionally(known.refusal()));
-                    } else {
-                        done.complete(known.get());
-                    }
-                });
+        var unused = send.apply(entry, sent).whenComplete((answer, failure) -> {
+            waiting.addAndGet(-bytes);
+            Throwable refusal = failure == null ? answer.refusal() : failure;
+            if (refusal == null) {
+                done.complete(answer.get());
+            } else {
+                done.completeExceptionally(refusal);
+            }
+        });
         return done;
     }
 
-    private void after(long millis, Runnable step) {
-        if (millis > 0) {
-            machine.after(millis, step);
-        } else {
-            step.run();
+    /** A write that does no harm if it is applied twice, and is sent again where nobody knows what became of it. */
+    private final class RepeatedWrite {
+        private final byte[] entry;
+        private final Transaction transaction;
+        private final boolean givesUp;
+
+        /** The last answer that it may have taken effect or not. */
+        private volatile @Nullable Answer unknown;
+
+        /** Up to this time a leader may take it still, if it was sent to be given up. */
+        private volatile long underWayUntil;
+
+        RepeatedWrite(byte[] entry, Transaction transaction, boolean givesUp) {
+            this.entry = entry;
+            this.transaction = transaction;
+            this.givesUp = givesUp;
+        }
+
+        CompletableFuture<Answer> send(Deadline deadline) {
+            CompletableFuture<Answer> done = new CompletableFuture<>();
+            var unused = untilLed(deadline, this::attempt).whenComplete((answer, failure) -> {
+                Answer earlier = unknown;
+                Answer known = answer == null || earlier != null && isUnjudged(answer) ? earlier : answer;
+                long left = underWayUntil + CLOCKS_DIFFER_MILLIS - clock.millis();
+                if (known == null) {
+                    done.completeExceptionally(failure);
+                } else if (known.refusal() != null && givesUp && left > 0) {
+                    machine.after(left, () -> done.complete(known));
+                } else {
+                    done.complete(known);
+                }
+            });
+            return done;
+        }
+
+        private CompletableFuture<@Nullable Answer> attempt() {
+            byte[] next = unknown == null ? entry : entry.clone(); // A log may have these bytes, which must not change.
+            long until = clock.millis() + ON_ITS_WAY_MILLIS;
+            if (givesUp) {
+                if (contact.isLost()) {
+                    return refused(Reason.UNAVAILABLE, GroupContext.title(client.group()) + " is out of reach");
+                }
+                TransactionForm.expire(next, until);
+            }
+            return sendToLeader(next, transaction, givesUp ? SHORT_PATIENCE_MILLIS : PATIENCE_MILLIS)
+                    .thenApply(answer -> {
+                        if (answer == null || !isUnknown(answer)) {
+                            return answer;
+                        }
+                        unknown = answer;
+                        underWayUntil = until;
+                        return null;
+                    });
         }
     }
 
@@ -234,7 +266,9 @@ public final class LeaderClient {
         if (leader == null) {
             return CompletableFuture.completedFuture(false);
         }
-        return here != null && here.isAt(leader) ? here.isUpToDate() : client.isUpToDate(leader);
+        return localService != null && localService.isAt(leader)
+                ? localService.isUpToDate()
+                : client.isUpToDate(leader);
     }
 
     /** Tries something again while it completes with null, for nobody leads, or the leader was not reached. */
@@ -250,7 +284,7 @@ public final class LeaderClient {
         String group = GroupContext.title(client.group());
         try {
             PeerId leader = leads.get();
-            return leader == null || here != null && here.isAt(leader)
+            return leader == null || localService != null && localService.isAt(leader)
                     ? "no node leads " + group + ": a majority has to be up and connected"
                     : leader.getEndpoint() + ", which leads " + group + ", does not answer this node";
         } catch (ServiceException e) {
@@ -258,16 +292,17 @@ public final class LeaderClient {
         }
     }
 
-    private CompletableFuture<@Nullable Answer> append(byte[] entry, Transaction transaction, long millis) {
+    /** Completes with null if nobody leads, and nothing was done. */
+    private CompletableFuture<@Nullable Answer> sendToLeader(byte[] entry, Transaction transaction, long millis) {
         PeerId leader = leads.get();
         if (leader == null) {
             return CompletableFuture.completedFuture(null);
         }
         CompletableFuture<@Nullable Answer> answer;
         try {
-            answer = here != null && here.isAt(leader)
-                    ? here.take(entry, transaction)
-                    : pass(leader.getEndpoint(), entry, transaction, millis);
+            answer = localService != null && localService.isAt(leader)
+                    ? localService.take(entry, transaction)
+                    : forward(leader.getEndpoint(), entry, transaction, millis);
         } catch (OutOfMemoryError e) { // and it may be on its way
             answer = CompletableFuture.failedFuture(e);
         }
@@ -276,7 +311,7 @@ public final class LeaderClient {
     }
 
     /** Has another node append a transaction. */
-    private CompletableFuture<@Nullable Answer> pass(
+    private CompletableFuture<@Nullable Answer> forward(
             Endpoint leader, byte[] entry, Transaction transaction, long millis) {
         ByteString request = UnsafeByteOperations.unsafeWrap(entry);
         return client.ask(leader, ShardClient.WRITE, request, millis, !transaction.hasTimes())
@@ -296,7 +331,7 @@ public final class LeaderClient {
         if (renewal == null) {
             return CompletableFuture.completedFuture(late);
         }
-        return append(TransactionForm.encode(renewal.transaction()), renewal.transaction(), millis)
+        return sendToLeader(TransactionForm.encode(renewal.transaction()), renewal.transaction(), millis)
                 .thenApply(answer -> {
                     Outcome renewed = answer == null || answer.outcome() == null ? null : answer.outcome();
                     Outcome whole = renewed == null ? null : renewal.outcome(renewed);

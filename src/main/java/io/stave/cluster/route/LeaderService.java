@@ -44,7 +44,7 @@ public final class LeaderService {
     /**
      * Creates it.
      *
-     * @param member this node's part of the group
+     * @param member this node's part of the group; throws where its data is not to be trusted
      * @param turns whose turn it is among those who change the same keys
      */
     LeaderService(Supplier<Member> member, Freshness freshness, Turns turns) {
@@ -120,7 +120,7 @@ public final class LeaderService {
         } catch (ServiceException e) {
             return CompletableFuture.completedFuture(encode(Answer.refused(e)));
         }
-        return turns.pass(transaction, () -> encode(take(entry, transaction)));
+        return turns.afterScripts(transaction, () -> encode(take(entry, transaction)));
     }
 
     /**

@@ -9,6 +9,7 @@ import io.stave.cluster.group.GroupContext;
 import io.stave.cluster.group.Member;
 import io.stave.cluster.machine.Machine;
 import io.stave.replica.Due;
+import io.stave.replica.KeyWatch;
 import io.stave.replica.Replica;
 import io.stave.replica.ReplicaState;
 import io.stave.replica.procedures.Procedures;
@@ -33,7 +34,7 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /** A group of which this node has a replica: reads are answered here, writes wherever the leader is. */
-public final class LocalShard implements Shard, AutoCloseable {
+public final class LocalShard implements Shard, KeyWatch.Watched, AutoCloseable {
 
     /** Where nobody writes, the time of the log may stand still for so long before a list asks for it. */
     private static final long STALE_MILLIS = 1_000;
@@ -52,7 +53,7 @@ public final class LocalShard implements Shard, AutoCloseable {
     private final ShardClient client;
     private final Freshness freshness;
     private final LeaderService service;
-    private final LeaderClient leader;
+    private final LeaderClient toLeader;
     private final Supervisor supervisor;
     private final Turns turns = new Turns();
     private final Calls calls;
@@ -68,6 +69,9 @@ public final class LocalShard implements Shard, AutoCloseable {
 
     /** Behind which record the keys are that have not followed it yet; null if all have. */
     private volatile byte @Nullable [] corrected;
+
+    /** For the thread of the {@link KeyWatch}: the last entry that was to let keys expire. */
+    private CompletableFuture<?> ticking = CompletableFuture.completedFuture(null);
 
     private volatile boolean catchingUp;
 
@@ -91,8 +95,8 @@ public final class LocalShard implements Shard, AutoCloseable {
         this.client = client;
         this.freshness = new Freshness(client, context.node(), this::trusted);
         this.service = new LeaderService(this::trusted, freshness, turns);
-        this.leader = new LeaderClient(client, context.node(), () -> trusted().leader(), service);
-        this.supervisor = new Supervisor(context, starter, leader::execute, disconnect);
+        this.toLeader = new LeaderClient(client, context.node(), () -> trusted().leader(), service);
+        this.supervisor = new Supervisor(context, starter, toLeader::execute, disconnect);
         this.calls = new Calls(client, () -> member().leader());
         lookForMembership();
     }
@@ -121,7 +125,7 @@ public final class LocalShard implements Shard, AutoCloseable {
     }
 
     public LeaderClient leader() {
-        return leader;
+        return toLeader;
     }
 
     LeaderService service() {
@@ -136,9 +140,27 @@ public final class LocalShard implements Shard, AutoCloseable {
         return supervisor.member();
     }
 
+    @Override
+    public Replica replica() {
+        return member().replica();
+    }
+
+    @Override
+    public boolean leads() {
+        return member().leads();
+    }
+
+    @Override
+    public long expiredUntil(long next) {
+        if (next <= now() && next > replica().time() && ticking.isDone() && leads()) {
+            ticking = toLeader.execute(TIME);
+        }
+        return replica().time();
+    }
+
     /** Why requests that need a leader would fail on this node; null if they would not, as far as it knows. */
     public @Nullable String trouble() {
-        return freshness.isOld() || contact().silentMillis() > UNREADY_MILLIS ? leader.problem() : null;
+        return freshness.isOld() || contact().silentMillis() > UNREADY_MILLIS ? toLeader.problem() : null;
     }
 
     /** This node's part, to rely on its data. */
@@ -156,7 +178,7 @@ public final class LocalShard implements Shard, AutoCloseable {
     }
 
     private CompletableFuture<Replica> upToDate(Deadline deadline) {
-        return leader.untilLed(deadline, freshness::upToDateOrNot);
+        return toLeader.untilLed(deadline, freshness::upToDateOrNot);
     }
 
     /** The time by which keys expire, by the clock of the log. */
@@ -185,7 +207,7 @@ public final class LocalShard implements Shard, AutoCloseable {
         Key key = handOff.key();
         Transaction reads = new Transaction(List.of(handOff, new Command.Get(key)), List.of(), false, null);
         return here(replica ->
-                Router.found(replica.get(reads, now()).results().get(1).value(), this, key));
+                Router.notePlace(replica.get(reads, now()).results().get(1).value(), this, key));
     }
 
     /** Reads what this node has, whatever it may have missed. */
@@ -201,12 +223,12 @@ public final class LocalShard implements Shard, AutoCloseable {
     private boolean isOver(@Nullable Value value) {
         return value != null
                 && value.expiry() != Value.NEVER
-                && value.expiry() <= member().replica().state().timeOfDay(now());
+                && value.expiry() <= replica().state().timeOfDay(now());
     }
 
     /** Keys expire by the time of the log, which stands still while nobody writes. */
     private CompletableFuture<Replica> afterNow(Deadline deadline) {
-        return leader.execute(TIME, deadline).thenCompose(appended -> upToDate(deadline));
+        return toLeader.execute(TIME, deadline).thenCompose(appended -> upToDate(deadline));
     }
 
     @Override
@@ -217,14 +239,14 @@ public final class LocalShard implements Shard, AutoCloseable {
                     ? read(consistency, replica -> replica.get(transaction, now()), deadline)
                     : get(transaction, deadline);
         }
-        return turns.pass(transaction, () -> write(transaction, consistency, deadline));
+        return turns.afterScripts(transaction, () -> write(transaction, consistency, deadline));
     }
 
     private CompletableFuture<Outcome> write(Transaction transaction, Consistency consistency, Deadline deadline) {
         if (consistency == Consistency.ONE) {
-            return leader.executeOrGiveUp(transaction, deadline);
+            return toLeader.executeOrGiveUp(transaction, deadline);
         }
-        CompletableFuture<Outcome> done = leader.execute(transaction, deadline);
+        CompletableFuture<Outcome> done = toLeader.execute(transaction, deadline);
         return consistency == Consistency.ALL
                 ? done.thenCompose(outcome -> outcome.results().stream().anyMatch(result -> result.version() > 0)
                         ? freshness.everywhere().thenApply(confirmed -> outcome)
@@ -277,7 +299,7 @@ public final class LocalShard implements Shard, AutoCloseable {
         public CompletableFuture<Outcome> execute(Transaction transaction) {
             return transaction.onlyReads()
                     ? get(transaction, Deadline.ofRequest(machine()))
-                    : leader.execute(transaction, Deadline.ofRequest(machine()));
+                    : toLeader.execute(transaction, Deadline.ofRequest(machine()));
         }
     }
 
@@ -318,7 +340,7 @@ public final class LocalShard implements Shard, AutoCloseable {
 
     @Override
     public Contact contact() {
-        return leader.contact();
+        return toLeader.contact();
     }
 
     @Override
@@ -342,7 +364,7 @@ public final class LocalShard implements Shard, AutoCloseable {
 
     /** Looks what the data takes on the disk, which may take a while. */
     public synchronized long measure() {
-        Stats.Space space = member().replica().stats().space();
+        Stats.Space space = replica().stats().space();
         bytes = space.liveBytes();
         return space.diskBytes();
     }
@@ -352,7 +374,7 @@ public final class LocalShard implements Shard, AutoCloseable {
      * that must not look as if the group had to be divided again.
      */
     public long bytes() {
-        return member().replica().slots().equals(cleaned) ? bytes : 0;
+        return replica().slots().equals(cleaned) ? bytes : 0;
     }
 
     /**
@@ -362,7 +384,7 @@ public final class LocalShard implements Shard, AutoCloseable {
      * @param pause called after some hundred keys
      */
     public void deleteForeign(Runnable pause) {
-        Replica replica = member().replica();
+        Replica replica = replica();
         Slots own = replica.slots();
         boolean areMade = replica.offspring().isEmpty();
         replica.deleteForeign(pause);
@@ -382,10 +404,10 @@ public final class LocalShard implements Shard, AutoCloseable {
         supervisor.watch(catchingUp);
         lookForMembership();
         context.node().workers().execute(this::recount);
-        leader.checkContact();
+        toLeader.checkContact();
         if (member().isAdding()) {
             // The engine may notice only at the next entry that the new node has all.
-            var unused = leader.execute(TIME);
+            var unused = toLeader.execute(TIME);
         }
         agreeOnTimeOfDay();
         if (isMember && !member().hasFailed()) {
@@ -397,11 +419,9 @@ public final class LocalShard implements Shard, AutoCloseable {
     private void agreeOnTimeOfDay() {
         ClusterClock clock = context.node().clock();
         long behind = clock.millis() - context.clock().millis();
-        if (member().leads()
-                && clock.isKnown()
-                && Math.abs(behind - member().replica().state().behind()) > MOST_WRONG_MILLIS) {
+        if (leads() && clock.isKnown() && Math.abs(behind - replica().state().behind()) > MOST_WRONG_MILLIS) {
             byte[] record = ByteBuffer.allocate(Long.BYTES).putLong(behind).array();
-            var unused = leader.execute(Transaction.of(new Command.Put(ReplicaState.BEHIND, record)));
+            var unused = toLeader.execute(Transaction.of(new Command.Put(ReplicaState.BEHIND, record)));
         }
     }
 
@@ -420,7 +440,7 @@ public final class LocalShard implements Shard, AutoCloseable {
         byte[] after = corrected;
         if (after != null) {
             Due.Corrections next = member.replica().correct(context.clock().millis(), after);
-            next.changes().forEach(leader::execute);
+            next.changes().forEach(toLeader::execute);
             corrected = next.last();
         }
     }
@@ -428,7 +448,7 @@ public final class LocalShard implements Shard, AutoCloseable {
     private void recount() {
         try {
             followTimeOfDay();
-            member().replica().recount();
+            replica().recount();
         } catch (StaveException | ServiceException e) {
             // The store is being opened again, and counts then.
         }
@@ -436,8 +456,8 @@ public final class LocalShard implements Shard, AutoCloseable {
 
     /** Frees what long values have left behind, if this node leads. To be called at intervals of minutes. */
     public void collect() {
-        if (member().leads()) {
-            member().replica().collect();
+        if (leads()) {
+            replica().collect();
         }
     }
 

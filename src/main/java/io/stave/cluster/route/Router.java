@@ -58,14 +58,14 @@ public final class Router {
     }
 
     public CompletableFuture<@Nullable Value> get(Key key, Consistency consistency) {
-        return untilFound(deadline -> {
+        return retryIfMoved(deadline -> {
             Shard shard = shards.shard(number(key));
-            return shard.get(key, consistency, deadline).thenApply(value -> found(value, shard, key));
+            return shard.get(key, consistency, deadline).thenApply(value -> notePlace(value, shard, key));
         });
     }
 
     public CompletableFuture<Outcome> execute(Transaction transaction, Consistency consistency) {
-        return untilFound(deadline -> {
+        return retryIfMoved(deadline -> {
             ShardMap map = shards.map();
             Shard shard = map.isDivided() ? shards.shard(map.of(Slots.of(transaction))) : shards.home();
             return execute(shard, transaction, consistency, deadline);
@@ -77,7 +77,7 @@ public final class Router {
         return shard.execute(transaction, consistency, deadline).thenApply(outcome -> {
             int place = 0;
             for (Result result : outcome.results()) {
-                var unused = found(
+                var unused = notePlace(
                         result.value(),
                         shard,
                         transaction.commands().get(place++).key());
@@ -87,7 +87,7 @@ public final class Router {
     }
 
     /** Notes where a long value was found, which is read later. */
-    static @Nullable Value found(@Nullable Value value, Shard shard, Key key) {
+    static @Nullable Value notePlace(@Nullable Value value, Shard shard, Key key) {
         if (value != null && value.isLong()) {
             value.heldBy(new Place(shard, Slots.of(key)));
         }
@@ -109,7 +109,7 @@ public final class Router {
     }
 
     public CompletableFuture<List<byte[]>> call(List<Call> calls) {
-        return untilFound(deadline -> {
+        return retryIfMoved(deadline -> {
             ShardMap map = shards.map();
             if (!map.isDivided()) {
                 return shards.home().call(calls, deadline);
@@ -135,11 +135,11 @@ public final class Router {
         return RemoteShard.refusal(failure).reason() == Reason.MOVED;
     }
 
-    /** What was found, which may be that there is nothing. */
-    private record Found<T extends @Nullable Object>(T it) {}
+    /** What a shard has answered, which may be that there is nothing. */
+    private record Answered<T extends @Nullable Object>(T it) {}
 
     /** Asks again while a shard says that another one has the keys. */
-    private <T extends @Nullable Object> CompletableFuture<T> untilFound(
+    private <T extends @Nullable Object> CompletableFuture<T> retryIfMoved(
             Function<Deadline, CompletableFuture<T>> call) {
         Deadline deadline = deadline();
         CompletableFuture<T> first = begin(() -> call.apply(deadline));
@@ -147,7 +147,7 @@ public final class Router {
             return first;
         }
         AtomicReference<@Nullable CompletableFuture<T>> begun = new AtomicReference<>(first);
-        return Retry.<Found<T>>until(
+        return Retry.<Answered<T>>until(
                         deadline,
                         () -> {
                             CompletableFuture<T> tried = begun.getAndSet(null);
@@ -155,7 +155,7 @@ public final class Router {
                                 ShardMap unused = shards.refresh();
                                 tried = begin(() -> call.apply(deadline));
                             }
-                            return tried.<@Nullable Found<T>>thenApply(Found::new)
+                            return tried.<@Nullable Answered<T>>thenApply(Answered::new)
                                     .exceptionallyCompose(failure -> isMoved(failure)
                                             ? CompletableFuture.completedFuture(null)
                                             : CompletableFuture.failedFuture(failure));
@@ -163,7 +163,7 @@ public final class Router {
                         () -> new ServiceException(
                                 Reason.UNAVAILABLE,
                                 "the shard with these keys is being made; nothing was done, try again"))
-                .thenApply(Found::it);
+                .thenApply(Answered::it);
     }
 
     private static <T extends @Nullable Object> CompletableFuture<T> begin(Supplier<CompletableFuture<T>> call) {
@@ -176,7 +176,7 @@ public final class Router {
 
     /** Asks all shards that have data the same. */
     private <T> CompletableFuture<List<T>> askAll(Function<Slots, Question<T>> question, Consistency consistency) {
-        return untilFound(deadline -> {
+        return retryIfMoved(deadline -> {
             List<CompletableFuture<T>> answers = new ArrayList<>();
             for (Part part : shards.map().shards()) {
                 answers.add(shards.shard(part.number()).ask(question.apply(part.slots()), consistency, deadline));
@@ -251,7 +251,7 @@ public final class Router {
 
     private CompletableFuture<@Nullable Void> clear(Namespace namespace, byte @Nullable [] after, LongAdder cleared) {
         return list(namespace, new byte[0], after, CLEARED_TOGETHER, false, Consistency.QUORUM)
-                .thenCompose(page -> untilFound(deadline -> delete(namespace, page.items(), cleared, deadline))
+                .thenCompose(page -> retryIfMoved(deadline -> delete(namespace, page.items(), cleared, deadline))
                         .thenCompose(done -> page.next() == null
                                 ? CompletableFuture.completedFuture(null)
                                 : clear(namespace, page.next(), cleared)));

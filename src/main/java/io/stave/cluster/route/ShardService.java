@@ -62,7 +62,7 @@ public final class ShardService implements RpcProcessor<BytesValue> {
     /** Answers a request; with nothing if this node cannot, and has done nothing. */
     public CompletableFuture<ByteString> reply(ByteString request) {
         if (request.size() < ShardClient.HEADER_BYTES || request.byteAt(0) != ShardClient.FORM) {
-            return home.service().reply(request);
+            return home.service().reply(request); // A write to the group of all nodes has no header.
         }
         ByteBuffer header = request.asReadOnlyByteBuffer();
         byte what = header.get(1 + Integer.BYTES);

@@ -272,7 +272,8 @@ public final class Shards implements ShardSource, AutoCloseable {
                 && shard.member().members().contains(shard.context().self());
     }
 
-    private Stream<LocalShard> allHere() {
+    /** All replicas on this node. */
+    public Stream<LocalShard> allHere() {
         return Stream.concat(Stream.of(home), here.all().stream());
     }
 

@@ -147,6 +147,7 @@ public final class Listener implements RpcServer {
             int length = bytes.readableBytes();
             Frame frame = Frame.decode(bytes, isRouted);
             Message request = frame.message();
+            // ShardService takes a BytesValue, Control a Struct, and JRaft its own messages.
             RpcProcessor<Object> processor = processors.get(request.getClass().getName());
             if (frame.answer() || processor == null) {
                 throw new IOException("no request, but a " + request.getClass().getSimpleName());

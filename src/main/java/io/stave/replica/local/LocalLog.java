@@ -3,6 +3,7 @@ package io.stave.replica.local;
 import io.stave.StoreFailedException;
 import io.stave.StoreFullException;
 import io.stave.StoreIOException;
+import io.stave.replica.KeyWatch;
 import io.stave.replica.Log;
 import io.stave.replica.Replica;
 import io.stave.service.ServiceException;
@@ -10,12 +11,10 @@ import io.stave.service.ServiceException.Reason;
 import io.stave.service.Transaction;
 import io.stave.service.Transaction.Outcome;
 import java.lang.System.Logger;
-import java.lang.System.Logger.Level;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
-import java.util.function.BiConsumer;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
@@ -43,12 +42,11 @@ final class LocalLog implements Log {
     private record Request(Transaction transaction, long bytes, CompletableFuture<Outcome> answer) {}
 
     private final Replica replica;
+    private final KeyWatch watch;
     private final LongSupplier clock;
     private final Runnable stopped;
     private final long limit;
     private final Thread thread;
-
-    private volatile @Nullable BiConsumer<Transaction, Outcome> listener;
 
     // Guarded by this.
     private final ArrayDeque<Request> waiting = new ArrayDeque<>();
@@ -62,12 +60,14 @@ final class LocalLog implements Log {
      * Creates the thread and starts it.
      *
      * @param replica applies what is written, and has it taken by its store
+     * @param watch is told what was applied
      * @param clock milliseconds since 1970
      * @param stopped called on this thread after the store has stopped writing, to open it again; nothing is taken
      *     until it returns
      */
-    LocalLog(Replica replica, LongSupplier clock, Runnable stopped) {
+    LocalLog(Replica replica, KeyWatch watch, LongSupplier clock, Runnable stopped) {
         this.replica = replica;
+        this.watch = watch;
         this.clock = clock;
         this.stopped = stopped;
         long share = Runtime.getRuntime().maxMemory() / PART_OF_HEAP;
@@ -221,27 +221,11 @@ final class LocalLog implements Log {
         for (int i = 0; i < outcomes.size(); i++) {
             Outcome outcome = outcomes.get(i);
             if (outcome != null) {
-                tell(requests.get(i).transaction, outcome);
+                watch.applied(requests.get(i).transaction, outcome);
                 requests.get(i).answer.complete(outcome);
             }
         }
         return tried.size();
-    }
-
-    /** Says who is told on this thread what was applied; null for nobody. */
-    void listen(@Nullable BiConsumer<Transaction, Outcome> next) {
-        listener = next;
-    }
-
-    private void tell(Transaction transaction, Outcome outcome) {
-        BiConsumer<Transaction, Outcome> to = listener;
-        if (to != null) {
-            try {
-                to.accept(transaction, outcome);
-            } catch (RuntimeException | OutOfMemoryError e) {
-                LOG.log(Level.WARNING, "a write was not told to those who listen", e);
-            }
-        }
     }
 
     /** On a full disk deletes still work, and a short put may fit where a long one did not. */

@@ -12,6 +12,8 @@ import io.stave.StoreFailedException;
 import io.stave.StoreHealth;
 import io.stave.metrics.StaveMetrics;
 import io.stave.replica.Housekeeping;
+import io.stave.replica.KeyWatch;
+import io.stave.replica.KeyWatch.Watched;
 import io.stave.replica.Replica;
 import io.stave.replica.ReplicaState;
 import io.stave.replica.ShardUnion;
@@ -96,12 +98,10 @@ public final class LocalStore implements KeyValueService {
         }
     };
     private final Replica replica;
+    private final KeyWatch watch = new KeyWatch();
     private final LocalLog log;
     private final InstantSource clock;
     private final StoreFeed feed;
-
-    /** Null if nobody wants to hear of them; guarded by this. */
-    private @Nullable Expiries expiries;
 
     private final CountDownLatch closing = new CountDownLatch(1);
 
@@ -135,7 +135,7 @@ public final class LocalStore implements KeyValueService {
         this.clock = clock;
         this.workers = Executors.newFixedThreadPool(WORKERS, daemons("stave-worker-"));
         this.replica = new Replica(opener, this::append, workers, quotas);
-        this.log = new LocalLog(replica, clock::millis, this::reopen);
+        this.log = new LocalLog(replica, watch, clock::millis, this::reopen);
         this.feed = new StoreFeed(replica::store, replica::version, workers);
         housekeeping.repeat("tidying up long values", COLLECT_SECONDS, this::collect);
         housekeeping.repeat("opening the store again", CHECK_SECONDS, this::reopenIfStopped);
@@ -144,7 +144,7 @@ public final class LocalStore implements KeyValueService {
     }
 
     private CompletableFuture<Outcome> append(Transaction transaction) {
-        return turns.pass(transaction, () -> log.append(transaction));
+        return turns.afterScripts(transaction, () -> log.append(transaction));
     }
 
     /** The clock of a store in which nothing expires until it is known that the expiries are by the time of day. */
@@ -311,13 +311,24 @@ public final class LocalStore implements KeyValueService {
     }
 
     @Override
-    public synchronized void listen(
-            @Nullable BiConsumer<Transaction, Outcome> applied, @Nullable Consumer<Key> expired) {
-        log.listen(applied);
-        if (expiries != null) {
-            expiries.close();
-        }
-        expiries = expired == null ? null : new Expiries(replica::store, clock::millis, expired);
+    public void listen(@Nullable BiConsumer<Transaction, Outcome> applied, @Nullable Consumer<Key> expired) {
+        List<Watched> own = List.of(new Watched() {
+            @Override
+            public Replica replica() {
+                return replica;
+            }
+
+            @Override
+            public boolean leads() {
+                return true;
+            }
+
+            @Override
+            public long expiredUntil(long next) {
+                return clock.millis();
+            }
+        });
+        watch.listen(applied, expired, () -> own);
     }
 
     @Override
@@ -433,7 +444,7 @@ public final class LocalStore implements KeyValueService {
         housekeeping.close();
         procedures.close();
         feed.close();
-        listen(null, null);
+        watch.close();
         log.close();
         workers.shutdown();
         try {

@@ -180,7 +180,7 @@ public final class Turns {
     }
 
     /** Has a write carried out, when no procedure has its keys any more. */
-    public <T extends @Nullable Object> CompletableFuture<T> pass(
+    public <T extends @Nullable Object> CompletableFuture<T> afterScripts(
             Transaction write, Supplier<CompletableFuture<T>> call) {
         if (isIdle() || write.onlyReads()) {
             return call.get();

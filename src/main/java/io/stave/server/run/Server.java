@@ -361,6 +361,7 @@ public final class Server implements AutoCloseable {
                 tokens.exchange();
             }
             shared.access().refresh();
+            channels.events().refresh();
             if (certificates != null && certificates.refresh()) {
                 List<Future<?>> updates = new ArrayList<>();
                 https.forEach(server -> updates.add(server.updateSSLOptions(certificates.sslOptions())));

@@ -6,6 +6,7 @@ import io.stave.Stave;
 import io.stave.cluster.machine.Machine;
 import io.stave.cluster.node.HandOffStore;
 import io.stave.cluster.wire.TransferPace;
+import io.stave.replica.KeyWatch;
 import io.stave.replica.Replica;
 import io.stave.replica.procedures.Procedures;
 import java.nio.file.Path;
@@ -34,7 +35,8 @@ public final class SimulatedMember {
                 "",
                 new AtomicLong(),
                 new Forms(),
-                new Procedures());
+                new Procedures(),
+                new KeyWatch());
         node.forms().agreed(Forms.LATEST);
         node.handOffs().known(true);
         return node;

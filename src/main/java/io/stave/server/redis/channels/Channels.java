@@ -76,7 +76,9 @@ public final class Channels {
     /** Connects it with those on other nodes. */
     public void connect(KeyValueService service) {
         service.hear(message -> {
-            int unused = tell(message);
+            if (!events.hears(message)) {
+                int unused = tell(message);
+            }
         });
         others = service::publish;
         events.connect(service);

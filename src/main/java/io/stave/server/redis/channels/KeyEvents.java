@@ -11,6 +11,7 @@ import io.stave.service.Command.Put;
 import io.stave.service.Command.PutNew;
 import io.stave.service.Command.SetExpiry;
 import io.stave.service.Command.SetRange;
+import io.stave.service.HandOff;
 import io.stave.service.HashCommand.AddDecimalToField;
 import io.stave.service.HashCommand.AddToField;
 import io.stave.service.HashCommand.DeleteFields;
@@ -25,21 +26,26 @@ import io.stave.service.Transaction;
 import io.stave.service.Transaction.Outcome;
 import io.stave.service.Value;
 import java.io.ByteArrayOutputStream;
-import java.lang.System.Logger;
-import java.lang.System.Logger.Level;
 import java.nio.charset.StandardCharsets;
+import java.util.Arrays;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Messages about what is done to keys, by whatever protocol: the keyspace notifications of Redis. A server on its own
- * has them. Which ones are sent is kept in its store.
+ * Messages about what is done to keys, by whatever protocol: the keyspace notifications of Redis. The node that orders
+ * a write publishes them. Which ones are sent is kept in the store, and so is the same on all nodes of a cluster.
  */
 public final class KeyEvents {
 
-    private static final Logger LOG = System.getLogger("io.stave");
-
     private static final Key SETTING = Key.ofServers("notify-keyspace-events");
+
+    /** Has the other nodes read the setting at once. They would within a second, but a client may write before. */
+    private static final Message CHANGED = new Message(
+            Namespace.DEFAULT,
+            false,
+            false,
+            "__stave__:notify-keyspace-events".getBytes(StandardCharsets.US_ASCII),
+            new byte[0]);
 
     /** The letters of all kinds, for which {@code A} stands: some are about types that there are not. */
     private static final String ALL = "g$lshzxetd";
@@ -58,6 +64,12 @@ public final class KeyEvents {
     /** The letters of those that are sent. */
     private volatile String wanted = "";
 
+    /** Guarded by this: grows with each change and each reading, so that no answer replaces a later one. */
+    private long asked;
+
+    /** Guarded by this: how many changes are not in the store yet. */
+    private int changing;
+
     KeyEvents(Channels channels) {
         this.channels = channels;
     }
@@ -65,15 +77,47 @@ public final class KeyEvents {
     /** Sends what was wanted before the server was started. */
     void connect(KeyValueService itsService) {
         service = itsService;
-        var unused = itsService.get(SETTING, Consistency.ONE).whenComplete((value, failure) -> {
-            if (value != null) {
-                try {
-                    begin(letters(new String(value.bytes(), StandardCharsets.US_ASCII)));
-                } catch (ReplyException e) {
-                    LOG.log(Level.WARNING, "no keyspace notifications are sent: " + e.getMessage());
+        var unused = itsService.get(SETTING, Consistency.ONE).thenAccept(value -> found(value, 0));
+    }
+
+    /** Follows what another node has set. To be called once a second. */
+    public void refresh() {
+        if (service != null) {
+            var unused = service.get(SETTING, Consistency.ONE).thenAccept(value -> {
+                if (!text(value).equals(wanted)) {
+                    read(); // What this node has may be older than what it has heard.
                 }
-            }
-        });
+            });
+        }
+    }
+
+    /** Takes what another node has published; returns whether that was meant for this class alone. */
+    boolean hears(Message message) {
+        boolean isChange = Arrays.equals(message.channel(), CHANGED.channel());
+        if (isChange) {
+            read();
+        }
+        return isChange;
+    }
+
+    private void read() {
+        long turn;
+        synchronized (this) {
+            turn = ++asked;
+        }
+        if (service != null) {
+            var unused = service.get(SETTING, Consistency.QUORUM).thenAccept(value -> found(value, turn));
+        }
+    }
+
+    private synchronized void found(@Nullable Value value, long turn) {
+        if (turn == asked && changing == 0) {
+            begin(text(value));
+        }
+    }
+
+    private static String text(@Nullable Value setting) {
+        return setting == null ? "" : new String(setting.bytes(), StandardCharsets.US_ASCII);
     }
 
     /** {@return the letters of what is sent, as Redis writes them} */
@@ -85,17 +129,27 @@ public final class KeyEvents {
     /**
      * Changes what is sent; completes when that is kept.
      *
-     * @throws ReplyException if it is not known, or cannot be had here
+     * @throws ReplyException if it is not known
      */
     public CompletableFuture<?> change(String setting) {
         String letters = letters(setting);
-        begin(letters);
+        KeyValueService store = service;
+        synchronized (this) {
+            begin(letters);
+            if (store == null) {
+                return CompletableFuture.completedFuture(null);
+            }
+            changing++;
+        }
         byte[] text = letters.getBytes(StandardCharsets.US_ASCII);
-        return service == null
-                ? CompletableFuture.completedFuture(null)
-                : service.execute(
-                        Transaction.of(letters.isEmpty() ? new Delete(SETTING) : new Put(SETTING, text)),
-                        Consistency.QUORUM);
+        Command write = letters.isEmpty() ? new Delete(SETTING) : new Put(SETTING, text);
+        return store.execute(Transaction.of(write), Consistency.QUORUM).whenComplete((done, failure) -> {
+            synchronized (this) {
+                changing--;
+                asked++;
+            }
+            store.publish(CHANGED);
+        });
     }
 
     /** {@return the letters that a setting stands for, in the order of Redis} */
@@ -119,15 +173,7 @@ public final class KeyEvents {
         boolean any = letters.indexOf('K') >= 0 || letters.indexOf('E') >= 0;
         boolean expiries = any && letters.indexOf(EXPIRED) >= 0;
         if (service != null && !letters.equals(wanted)) {
-            try {
-                service.listen(any ? this::applied : null, expiries ? key -> tell(EXPIRED, "expired", key) : null);
-            } catch (UnsupportedOperationException e) {
-                if (any) {
-                    throw new ReplyException("ERR CONFIG SET failed (possibly related to argument "
-                            + "'notify-keyspace-events') - a cluster sends no keyspace notifications, a server on its "
-                            + "own does");
-                }
-            }
+            service.listen(any ? this::applied : null, expiries ? key -> tell(EXPIRED, "expired", key) : null);
         }
         wanted = letters;
     }
@@ -144,7 +190,9 @@ public final class KeyEvents {
 
     private void applied(Command command, Result result) {
         Key key = command.key();
-        if (command instanceof Put put) {
+        if (command instanceof HandOff late) {
+            applied(late.write(), result);
+        } else if (command instanceof Put put) {
             put(put);
         } else if (command instanceof PutNew several) {
             several.puts().forEach(this::put);
@@ -221,6 +269,6 @@ public final class KeyEvents {
         ByteArrayOutputStream channel = new ByteArrayOutputStream();
         channel.writeBytes(beginning.getBytes(StandardCharsets.UTF_8));
         channel.writeBytes(end);
-        int unused = channels.tell(new Message(key.namespace(), false, false, channel.toByteArray(), text));
+        int unused = channels.publish(new Message(key.namespace(), false, false, channel.toByteArray(), text));
     }
 }

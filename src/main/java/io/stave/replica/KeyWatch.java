@@ -1,0 +1,151 @@
+package io.stave.replica;
+
+import io.stave.service.Key;
+import io.stave.service.KeyValueService;
+import io.stave.service.Transaction;
+import io.stave.service.Transaction.Outcome;
+import java.lang.System.Logger;
+import java.lang.System.Logger.Level;
+import java.util.List;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.LockSupport;
+import java.util.function.BiConsumer;
+import java.util.function.Consumer;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Tells what is done to the keys whose writes this node orders, and when they expire: {@link KeyValueService#listen}.
+ * While somebody wants to hear of expiries, one thread looks after all replicas here. Those that do not lead keep track
+ * in silence, so that they can go on when they do.
+ */
+public final class KeyWatch implements AutoCloseable {
+
+    private static final Logger LOG = System.getLogger("io.stave");
+
+    /** So much is remembered of keys that will expire, for all replicas together. */
+    private static final long MOST_BYTES =
+            Math.min(256L << 20, Runtime.getRuntime().maxMemory() / 16);
+
+    private static final long TICK_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
+
+    /** A replica, and the log that it applies. */
+    public interface Watched {
+
+        Replica replica();
+
+        /** {@return whether this node orders its writes} */
+        boolean leads();
+
+        /**
+         * {@return up to what time its keys have expired} A log whose time stands still while nobody writes is brought
+         * on if it is due, which a later call shows.
+         *
+         * @param next when the next key expires
+         */
+        long expiredUntil(long next);
+    }
+
+    private volatile @Nullable BiConsumer<Transaction, Outcome> applied;
+
+    // Guarded by this.
+    private @Nullable Consumer<Key> expired;
+    private Supplier<List<Watched>> watched = List::of;
+    private boolean runs;
+
+    /**
+     * Says who is told.
+     *
+     * @param replicas those that are here at the moment
+     */
+    public synchronized void listen(
+            @Nullable BiConsumer<Transaction, Outcome> ofWrites,
+            @Nullable Consumer<Key> ofExpiries,
+            Supplier<List<Watched>> replicas) {
+        applied = ofWrites;
+        expired = ofExpiries;
+        watched = replicas;
+        if (ofExpiries != null) {
+            // Now, for the next write may expire before the thread has looked.
+            List<Watched> all = replicas.get();
+            all.forEach(one -> one.replica().watchExpiries(MOST_BYTES / all.size()));
+            if (!runs) {
+                runs = true;
+                Thread thread = new Thread(this::run, "stave-expiries");
+                thread.setDaemon(true);
+                thread.start();
+            }
+        }
+    }
+
+    /** {@return whether somebody wants to hear of writes} */
+    public boolean isHeard() {
+        return applied != null;
+    }
+
+    /** Tells of a transaction that is durable. Never throws. */
+    public void applied(Transaction transaction, Outcome outcome) {
+        BiConsumer<Transaction, Outcome> listener = applied;
+        if (listener != null) {
+            try {
+                listener.accept(transaction, outcome);
+            } catch (RuntimeException | OutOfMemoryError e) {
+                LOG.log(Level.WARNING, "a write was not told to those who listen", e);
+            }
+        }
+    }
+
+    private void run() {
+        for (Consumer<Key> listener = listener(); listener != null; listener = listener()) {
+            List<Watched> all = replicas();
+            boolean hasMore = false;
+            for (Watched one : all) {
+                hasMore |= look(one, MOST_BYTES / all.size(), listener);
+            }
+            if (!hasMore) {
+                LockSupport.parkNanos(TICK_NANOS);
+            }
+        }
+    }
+
+    /** Who is told of expiries; null if the thread is to end. */
+    private synchronized @Nullable Consumer<Key> listener() {
+        if (expired == null) {
+            runs = false;
+            replicas().forEach(one -> one.replica().forgetExpiries());
+        }
+        return expired;
+    }
+
+    private synchronized List<Watched> replicas() {
+        return watched.get();
+    }
+
+    /** Returns whether there is more to scan. */
+    private static boolean look(Watched one, long memory, Consumer<Key> listener) {
+        try {
+            Replica replica = one.replica();
+            Expiries expiries = replica.watchExpiries(memory);
+            boolean hasMore = expiries.scan(replica.store(), memory);
+            long now = one.expiredUntil(expiries.next());
+            if (expiries.next() <= now) {
+                // Not while a batch is under way, which may give one of them more time.
+                List<Key> keys = replica.write(() -> expiries.take(now));
+                if (one.leads()) {
+                    keys.stream().filter(replica.slots()::has).forEach(listener);
+                }
+            }
+            return hasMore;
+        } catch (RuntimeException | OutOfMemoryError e) {
+            LOG.log(Level.DEBUG, "expiries are not known now: the store may be being opened again", e);
+            return false;
+        }
+    }
+
+    /** Tells nobody any more. */
+    @Override
+    public synchronized void close() {
+        applied = null;
+        expired = null;
+    }
+}

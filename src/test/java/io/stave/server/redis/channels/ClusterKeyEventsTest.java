@@ -1,0 +1,99 @@
+package io.stave.server.redis.channels;
+
+import static io.stave.cluster.TestNodes.until;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+
+import io.stave.Durability;
+import io.stave.cluster.ClusterClient;
+import io.stave.cluster.Founding;
+import io.stave.cluster.NetworkTest;
+import io.stave.server.redis.RawClient;
+import io.stave.server.run.Server;
+import io.stave.server.run.TestServer;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.atomic.AtomicInteger;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+
+/** What clients of a cluster hear of keys, whichever node leads them. */
+@Timeout(600)
+class ClusterKeyEventsTest {
+
+    /** Enough for each shard to have some. */
+    private static final int KEYS = 6;
+
+    private static final int LOOKS_BETWEEN_WRITES = 200;
+
+    private final List<Server> servers = new ArrayList<>();
+
+    @AfterEach
+    void stop() {
+        servers.forEach(Server::close);
+    }
+
+    private String call(int node, Object... words) {
+        try (RawClient client = new RawClient(servers.get(node).redisPort())) {
+            return client.call(words);
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+    }
+
+    @Test
+    @Tag("long")
+    void oneSettingHasEachNodeTellOfAllShards(@TempDir Path directory) throws Exception {
+        String invitation = Founding.found(directory.resolve("0"), "127.0.0.1:" + NetworkTest.freePort());
+        for (int i = 0; i < 2; i++) {
+            int node = i;
+            servers.add(TestServer.in(directory.resolve(String.valueOf(node)))
+                    .durability(Durability.SYNC)
+                    .join(node == 0 ? null : invitation)
+                    .start());
+            until(() -> call(node, "SET", "ready", node).equals("+OK"));
+        }
+        try (ClusterClient client = new ClusterClient(directory.resolve("0"))) {
+            client.divide(2);
+        }
+        until(() -> call(0, "CLUSTER", "INFO").contains("cluster_size:2"));
+        assertEquals("+OK", call(0, "CONFIG", "SET", "notify-keyspace-events", "E$x"));
+        until(() -> call(1, "CONFIG", "GET", "notify-keyspace-events").equals("[notify-keyspace-events, $xE]"));
+        for (Server server : servers) {
+            try (RawClient ear = new RawClient(server.redisPort())) {
+                assertEquals("[psubscribe, *, :1]", ear.call("PSUBSCRIBE", "*"));
+                for (int key = 0; key < KEYS; key++) {
+                    awaitEvents(ear, "key" + key);
+                }
+            }
+        }
+    }
+
+    /** Writes a key again now and then, for a notification may be lost when the lead changes. */
+    private void awaitEvents(RawClient ear, String key) {
+        AtomicInteger looks = new AtomicInteger();
+        Set<String> missing = new HashSet<>();
+        List.of("set", "expired")
+                .forEach(event -> missing.add("[pmessage, *, __keyevent@0__:" + event + ", " + key + "]"));
+        until(() -> {
+            try {
+                if (looks.getAndIncrement() % LOOKS_BETWEEN_WRITES == 0) {
+                    String unused = call(0, "SET", key, 1, "PX", 1);
+                }
+                for (String heard = ear.call("PING"); !heard.startsWith("[pong"); heard = ear.read()) {
+                    missing.remove(heard);
+                }
+            } catch (IOException e) {
+                throw new UncheckedIOException(e);
+            }
+            return missing.isEmpty();
+        });
+    }
+}
