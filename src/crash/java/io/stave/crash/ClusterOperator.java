@@ -38,7 +38,7 @@ final class ClusterOperator {
             Thread thread = new Thread(
                     () -> {
                         try {
-                            new Procedure.Run(TestCluster.NOBODY, action).finish();
+                            new Procedure.Run(TestCluster.NOBODY, action).finish(cluster);
                             done.complete(null);
                         } catch (Throwable e) {
                             done.completeExceptionally(e);
@@ -234,7 +234,7 @@ final class ClusterOperator {
 
     /** Waits for something that is tried again if it fails. */
     private void await(String what, Callable<Boolean> condition) throws InterruptedException {
-        long deadline = System.nanoTime() + TestCluster.PATIENCE.toNanos();
+        long start = System.nanoTime();
         String why = "";
         while (true) {
             try {
@@ -248,7 +248,7 @@ final class ClusterOperator {
             } catch (Exception e) {
                 throw new AssertionError(what, e);
             }
-            if (System.nanoTime() > deadline) {
+            if (cluster.isOverdue(start)) {
                 throw new AssertionError("in vain waited for " + what + why + "\n" + cluster.output());
             }
             TimeUnit.MILLISECONDS.sleep(100);

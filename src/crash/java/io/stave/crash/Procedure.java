@@ -151,14 +151,14 @@ enum Procedure {
     record Run(int subject, Action action) {
 
         /** Does it, as often as it takes. */
-        void finish() throws InterruptedException {
-            long deadline = System.nanoTime() + TestCluster.PATIENCE.toNanos();
+        void finish(TestCluster cluster) throws InterruptedException {
+            long begun = System.nanoTime();
             while (true) {
                 try {
                     action.run();
                     return;
                 } catch (IOException | ServiceException e) {
-                    if (System.nanoTime() > deadline) {
+                    if (cluster.isOverdue(begun)) {
                         throw new AssertionError("it can be neither finished nor repeated", e);
                     }
                     TimeUnit.MILLISECONDS.sleep(100);

@@ -113,7 +113,7 @@ public final class ProcedureTrial {
             Procedure procedure = possible(cluster, left);
             left.remove(procedure);
             cluster.steps.begin();
-            procedure.begin(cluster, random).finish();
+            procedure.begin(cluster, random).finish(cluster);
             cluster.awaitMembers();
             cluster.awaitWrite();
             Set<String> steps = cluster.steps.end();

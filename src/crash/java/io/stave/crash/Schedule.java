@@ -97,6 +97,7 @@ record Schedule(List<Entry> entries) {
     }
 
     void play(TestCluster cluster) throws IOException, InterruptedException {
+        cluster.disturb();
         for (Entry entry : entries) {
             TimeUnit.MILLISECONDS.sleep(entry.pause);
             int node = entry.node == LEADER ? cluster.leaderNow(entry.amount % TestCluster.NODES) : entry.node;

@@ -89,6 +89,8 @@ final class TestCluster implements AutoCloseable {
     /** The one that has lost something, or {@link #NOBODY}. */
     private int spoilt = NOBODY;
 
+    private volatile long calmSince = System.nanoTime();
+
     final StepWatch steps = new StepWatch(nodes);
     final ClusterOperator operator = new ClusterOperator(this);
     private final Map<Deed, Integer> deeds = new EnumMap<>(Deed.class);
@@ -179,6 +181,17 @@ final class TestCluster implements AutoCloseable {
             }
             TimeUnit.MILLISECONDS.sleep(50);
         }
+    }
+
+    /** Says that anything may go wrong until {@link #heal}, so that nothing has to come about meanwhile. */
+    void disturb() {
+        calmSince = Long.MAX_VALUE;
+    }
+
+    /** Whether something that began at a time of {@link System#nanoTime} should be done by now. */
+    boolean isOverdue(long begun) {
+        long calm = calmSince;
+        return calm != Long.MAX_VALUE && System.nanoTime() - Math.max(begun, calm) > PATIENCE.toNanos();
     }
 
     /** Names those who write, so that {@link #awaitWrite} can ask them. */
@@ -508,6 +521,7 @@ final class TestCluster implements AutoCloseable {
         for (TestNode node : nodes) {
             node.heal();
         }
+        calmSince = System.nanoTime();
         await(() -> {
             members.forEach(this::startAgain);
             return operator.isIdle() && members.stream().allMatch(this::isReady);
