@@ -16,6 +16,7 @@ import java.util.List;
  *   bench report RUN.json [directory of the pages]
  *   bench server [turns]       the server beside Redis
  *   bench cluster [turns]      a cluster beside etcd
+ *   bench changes [turns [divisor]]   the feed of changes beside that of etcd
  *   bench all [as run]         run, and write the pages
  * </pre>
  */
@@ -26,6 +27,7 @@ public final class Bench {
             ./bench run [options]             a part, into a JSON file
             ./bench server [TURNS]            the server beside Redis, which has to be installed: ten minutes
             ./bench cluster [TURNS]           three nodes beside three of etcd, which has to be installed: ten minutes
+            ./bench changes [TURNS [DIVISOR]] the feed of changes beside etcd: five minutes; DIVISOR scales it down
             ./bench report RUN.json           docs/PERFORMANCE.md and its pictures from that file
             options, with commas between several: --peers= --works= --keys= --value= --rounds= --seconds=
               --timeout=SECONDS --heap=1g --dir=WHERE --out=FILE --jdk=HOME --jdk22=HOME --halodb=JAR
@@ -48,6 +50,7 @@ public final class Bench {
                 case "all" -> all(rest);
                 case "server" -> ServerBench.run(rest);
                 case "cluster" -> ClusterBench.run(rest);
+                case "changes" -> ChangesBench.run(rest);
                 case "report" -> report(Path.of(rest.get(0)), Path.of(rest.size() > 1 ? rest.get(1) : "docs"));
                 default -> fail(USAGE);
             }

@@ -1,17 +1,11 @@
 package io.stave.compare;
 
+import com.google.protobuf.ByteString;
 import io.stave.cluster.ClusterClient;
 import io.stave.cluster.Founding;
 import io.stave.service.MemberState;
 import io.stave.service.ServiceException;
-import io.vertx.core.Vertx;
-import io.vertx.core.buffer.Buffer;
-import io.vertx.core.http.HttpClient;
-import io.vertx.core.http.HttpClientOptions;
-import io.vertx.core.http.HttpClientResponse;
-import io.vertx.core.http.HttpMethod;
-import io.vertx.core.http.HttpVersion;
-import io.vertx.core.http.PoolOptions;
+import io.vertx.core.Future;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
@@ -32,13 +26,12 @@ import redis.clients.jedis.Jedis;
 final class ClusterBench implements AutoCloseable {
 
     private static final int NODES = 3;
-    private static final int VALUE_BYTES = 100;
     private static final int KEYS = 100_000;
     private static final int WARM_UP_SECONDS = 30;
     private static final int TURN_SECONDS = 5;
     private static final int ETCD_CONNECTIONS = 4;
 
-    private static final byte[] VALUE = new byte[VALUE_BYTES];
+    private static final byte[] VALUE = Feed.VALUE.toByteArray();
 
     /** What clients do until it is stopped. */
     private static final class Load {
@@ -56,7 +49,7 @@ final class ClusterBench implements AutoCloseable {
         void start(int port, Load load);
     }
 
-    private final Vertx vertx = Vertx.vertx();
+    private final Grpc grpc = new Grpc(ETCD_CONNECTIONS, 100);
     private final Servers programs = new Servers();
     private final List<Integer> staves = new ArrayList<>();
     private final List<Integer> etcds = new ArrayList<>();
@@ -125,25 +118,12 @@ final class ClusterBench implements AutoCloseable {
 
     private void startEtcds() throws Exception {
         List<Integer> peers = new ArrayList<>();
-        List<String> cluster = new ArrayList<>();
         for (int i = 0; i < NODES; i++) {
             peers.add(Servers.freePort());
             etcds.add(Servers.freePort());
-            cluster.add("n" + i + "=http://127.0.0.1:" + peers.get(i));
         }
         for (int i = 0; i < NODES; i++) {
-            String client = "http://127.0.0.1:" + etcds.get(i);
-            String peer = "http://127.0.0.1:" + peers.get(i);
-            Process unused = programs.start(
-                    "etcd",
-                    "--name=n" + i,
-                    "--data-dir=" + programs.directory("etcd-" + i),
-                    "--listen-client-urls=" + client,
-                    "--advertise-client-urls=" + client,
-                    "--listen-peer-urls=" + peer,
-                    "--initial-advertise-peer-urls=" + peer,
-                    "--initial-cluster=" + String.join(",", cluster),
-                    "--log-level=error");
+            Process unused = programs.startEtcd(i, etcds.get(i), peers);
         }
         TimeUnit.SECONDS.sleep(5); // they elect a leader within two
     }
@@ -209,63 +189,25 @@ final class ClusterBench implements AutoCloseable {
     }
 
     private void etcd(int port, Load load) {
-        new Caller(port, load).next();
+        callEtcd(new EtcdFeed(port), new Random(), load);
     }
 
-    private final HttpClient http = vertx.createHttpClient(
-            new HttpClientOptions()
-                    .setProtocolVersion(HttpVersion.HTTP_2)
-                    .setHttp2ClearTextUpgrade(false)
-                    .setHttp2MultiplexingLimit(100),
-            new PoolOptions().setHttp2MaxSize(ETCD_CONNECTIONS));
-
-    /** A caller over gRPC, whose messages are short enough to be written by hand. */
-    private final class Caller {
-        private final Random random = new Random();
-        private final int port;
-        private final Load load;
-
-        Caller(int port, Load load) {
-            this.port = port;
-            this.load = load;
-        }
-
-        void next() {
-            byte[] key = key(random).getBytes(StandardCharsets.US_ASCII);
-            Buffer message = Buffer.buffer()
-                    .appendByte((byte) 0x0A)
-                    .appendByte((byte) key.length)
-                    .appendBytes(key);
-            if (load.put) {
-                message.appendByte((byte) 0x12).appendByte((byte) VALUE_BYTES).appendBytes(VALUE);
-            }
-            Buffer framed = Buffer.buffer()
-                    .appendByte((byte) 0)
-                    .appendInt(message.length())
-                    .appendBuffer(message);
-            var unused = http.request(
-                            HttpMethod.POST, port, "127.0.0.1", "/etcdserverpb.KV/" + (load.put ? "Put" : "Range"))
-                    .compose(request -> request.putHeader("content-type", "application/grpc")
-                            .putHeader("te", "trailers")
-                            .send(framed))
-                    .compose(HttpClientResponse::body)
-                    .onSuccess(this::answered);
-        }
-
-        private void answered(Buffer body) {
-            if (body.length() == 0) {
-                throw new IllegalStateException("etcd refuses");
-            }
-            long unused = load.answered.incrementAndGet();
-            if (!load.stopped) {
-                next();
-            }
-        }
+    private void callEtcd(EtcdFeed etcd, Random random, Load load) {
+        ByteString key = ByteString.copyFromUtf8(key(random));
+        Future<?> answer = load.put ? etcd.put(grpc, key) : etcd.get(grpc, key);
+        var unused = answer.onComplete(
+                result -> {
+                    long unusedCount = load.answered.incrementAndGet();
+                    if (!load.stopped) {
+                        callEtcd(etcd, random, load);
+                    }
+                },
+                failure -> System.err.println("a client of etcd gives up: " + failure));
     }
 
     @Override
     public void close() throws Exception {
-        var unused = vertx.close().toCompletionStage().toCompletableFuture().join();
+        grpc.close();
         programs.close();
     }
 }

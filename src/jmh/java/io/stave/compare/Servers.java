@@ -60,6 +60,28 @@ final class Servers implements AutoCloseable {
         return start(command.toArray(String[]::new));
     }
 
+    /** Starts one node of etcd; {@code peers} are the ports at which all its nodes reach each other. */
+    Process startEtcd(int node, int port, List<Integer> peers, String... more) throws IOException {
+        List<String> cluster = new ArrayList<>();
+        for (int i = 0; i < peers.size(); i++) {
+            cluster.add("n" + i + "=http://127.0.0.1:" + peers.get(i));
+        }
+        String client = "http://127.0.0.1:" + port;
+        String peer = "http://127.0.0.1:" + peers.get(node);
+        List<String> command = new ArrayList<>(List.of(
+                "etcd",
+                "--name=n" + node,
+                "--data-dir=" + directory("etcd-" + node),
+                "--listen-client-urls=" + client,
+                "--advertise-client-urls=" + client,
+                "--listen-peer-urls=" + peer,
+                "--initial-advertise-peer-urls=" + peer,
+                "--initial-cluster=" + String.join(",", cluster),
+                "--log-level=error"));
+        command.addAll(Arrays.asList(more));
+        return start(command.toArray(String[]::new));
+    }
+
     static int freePort() throws IOException {
         try (ServerSocket socket = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
             return socket.getLocalPort();

@@ -7,11 +7,11 @@ import java.util.HashMap;
 import java.util.Map;
 
 /**
- * What Linux says of this process. {@code write_bytes} counts the bytes that the process caused to be sent to storage:
+ * What Linux says of a process. {@code write_bytes} counts the bytes that the process caused to be sent to storage:
  * a page of the page cache counts when it becomes dirty, through write or through a mapping, and not again while it
  * stays so.
  */
-final class ProcessFigures {
+public final class ProcessFigures {
     private static final Path STATUS = Path.of("/proc/self/status");
     private static final Path IO = Path.of("/proc/self/io");
 
@@ -20,6 +20,11 @@ final class ProcessFigures {
     static long writtenBytes() throws IOException {
         Map<String, Long> io = read(IO);
         return io.getOrDefault("write_bytes", 0L);
+    }
+
+    /** {@return the resident memory of another process} */
+    public static long residentBytes(long pid) throws IOException {
+        return (long) kibibytes(read(Path.of("/proc", Long.toString(pid), "status")), "VmRSS");
     }
 
     /** Resident memory: all, and what is neither file nor shared. */
