@@ -40,6 +40,7 @@ import io.vertx.core.Future;
 import io.vertx.core.Promise;
 import io.vertx.core.Vertx;
 import io.vertx.core.http.HttpServerOptions;
+import io.vertx.core.json.JsonObject;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.lang.reflect.InvocationTargetException;
@@ -135,7 +136,7 @@ class HttpTroubleTest {
                         return CompletableFuture.failedFuture(failure);
                     }
                     try {
-                        if (method.getName().equals("execute")) {
+                        if (method.getName().matches("execute|changes")) {
                             executing.run();
                         }
                         Object result = method.invoke(store, arguments);
@@ -205,13 +206,48 @@ class HttpTroubleTest {
         return response;
     }
 
+    /** Returns how much that was. */
+    private long takeAllMemory() {
+        long before = memory.taken();
+        for (long bytes = Integer.MAX_VALUE; bytes > 0; ) {
+            bytes = memory.take(bytes) ? bytes : bytes / 2;
+        }
+        return memory.taken() - before;
+    }
+
+    /** Puts a key whose change takes more than a connection may always have; returns the way to ask for it. */
+    private String changeLongKey() {
+        String cursor = new JsonObject(send("GET", "/api/v1/changes", "").body()).getString("cursor");
+        assertEquals(
+                200, send("PUT", "/kv/" + "k".repeat(Memory.UNCOUNTED / 2), "x").statusCode());
+        return "/api/v1/changes?wait=1m&after=" + cursor;
+    }
+
+    @Test
+    void whoIsWokenByAChangeWaitsForMemory() {
+        String path = changeLongKey();
+        executing = () -> {
+            executing = () -> {};
+            long taken = takeAllMemory();
+            long unused = vertx.setTimer(1_000, timer -> memory.give(taken));
+        };
+        assertEquals(200, send("GET", path, "").statusCode());
+    }
+
+    @Test
+    void whoHasMemoryForChangedValuesKeepsEnoughToSendThem() {
+        String path = changeLongKey();
+        executing = () -> executing = () -> {
+            long unused = takeAllMemory();
+            Memory.Share greedy = memory.share();
+            greedy.add(Integer.MAX_VALUE); // so that nothing is free, whatever is given back
+        };
+        assertEquals(200, send("GET", path + "&values=true", "").statusCode());
+    }
+
     @Test
     void aWriteIsAnsweredThoughOthersHaveTakenAllMemoryMeanwhile() {
-        executing = () -> {
-            for (long bytes = Integer.MAX_VALUE; bytes > 0; ) {
-                bytes = memory.take(bytes) ? bytes : bytes / 2;
-            }
-        };
+        executing = this::takeAllMemory;
         HttpResponse<String> response = send("PUT", "/kv/a", "x".repeat(Memory.UNCOUNTED));
         assertEquals(200, response.statusCode(), response.body());
     }

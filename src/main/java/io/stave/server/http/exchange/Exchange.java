@@ -353,8 +353,9 @@ public final class Exchange {
 
     /** Answers with bytes. */
     public void send(int status, CharSequence contentType, byte[] body) {
-        if (status >= 400 || !isHead() && !request.method().equals(HttpMethod.GET)) {
-            // A refusal has to be sent in any case, and so has the answer to a write, which has taken effect.
+        boolean reads = isHead() || request.method().equals(HttpMethod.GET);
+        if (status >= 400 || !reads || memory.held() >= body.length) {
+            // Always sent: a refusal, the answer to a write that has taken effect, and what memory was taken for.
             memory.add(body.length);
         } else if (!memory.take(body.length)) {
             throw MemoryQueue.tooLittle();

@@ -41,10 +41,12 @@ public final class ChangeFeed {
     private static final long JSON_FACTOR = 6;
 
     private final Shared shared;
+    private final MemoryQueue memory;
     private final ChangedValues changedValues;
 
     public ChangeFeed(Shared shared, MemoryQueue memory) {
         this.shared = shared;
+        this.memory = memory;
         this.changedValues = new ChangedValues(shared, memory);
     }
 
@@ -108,10 +110,17 @@ public final class ChangeFeed {
             exchange.requirePermission(); // it may have waited for long
             ChangedKeys changed = answer.join();
             if (reads) { // also if the time is over: there may be what was not forced yet
-                changedValues.read(
-                        exchange, query, (found, held) -> next.accept(found, held + reserve(exchange, found)));
-            } else {
-                next.accept(changed, reserve(exchange, changed));
+                changedValues.read(exchange, query, next);
+                return;
+            }
+            long bytes = bytes(changed);
+            if (exchange.memory().take(bytes)) {
+                next.accept(changed, bytes);
+            } else { // Many are woken together. Who waits for memory holds none, and asks again.
+                memory.await(exchange, bytes, () -> {
+                    exchange.memory().give(bytes);
+                    var unused = ask(exchange, query, values, next);
+                });
             }
         });
         return answer;
@@ -125,13 +134,13 @@ public final class ChangeFeed {
                 : cause;
     }
 
-    /** Takes the memory for an answer beside its values; returns how much that is. */
-    private static long reserve(Exchange exchange, ChangedKeys changed) {
-        long bytes = changed.changes().stream()
-                .mapToLong(change -> CHANGE + JSON_FACTOR * change.key().length)
-                .sum();
-        if (!exchange.memory().take(bytes)) {
-            throw MemoryQueue.tooLittle();
+    /** {@return the memory that an answer takes until it is sent} */
+    static long bytes(ChangedKeys changed) {
+        long bytes = 0;
+        for (ChangedKey change : changed.changes()) {
+            Value value = change.value();
+            bytes += CHANGE + JSON_FACTOR * change.key().length;
+            bytes += value == null ? 0 : ValueJson.MEMORY_FACTOR * value.bytes().length;
         }
         return bytes;
     }

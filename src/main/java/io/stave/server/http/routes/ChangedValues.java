@@ -31,7 +31,7 @@ final class ChangedValues {
     /**
      * Reads what has changed already.
      *
-     * @param next gets it, and how many bytes of the request's memory the values hold
+     * @param next gets it, and how many bytes of the request's memory it holds
      */
     void read(Exchange exchange, Query query, ObjLongConsumer<ChangedKeys> next) {
         if (exchange.memory().take(MEMORY)) {
@@ -47,12 +47,13 @@ final class ChangedValues {
                 .changes(query)
                 .exceptionallyCompose(failure -> CompletableFuture.failedFuture(ChangeFeed.explain(failure)));
         exchange.then(answer, changed -> {
-            long held = changed.changes().stream()
-                    .mapToLong(change -> change.value() == null
-                            ? 0
-                            : ValueJson.MEMORY_FACTOR * change.value().bytes().length)
-                    .sum();
-            exchange.memory().give(taken - held);
+            // Of what it has: it might not get back what it gave, for others who were woken take all that they can.
+            long held = ChangeFeed.bytes(changed);
+            if (held <= taken) {
+                exchange.memory().give(taken - held);
+            } else if (!exchange.memory().take(held - taken)) {
+                throw MemoryQueue.tooLittle();
+            }
             next.accept(changed, held);
         });
     }
