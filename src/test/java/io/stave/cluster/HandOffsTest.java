@@ -64,6 +64,11 @@ class HandOffsTest extends TestNodes {
         return nodes.get(node).handOffs();
     }
 
+    /** No later entry has an earlier time. The time of day may be far ahead of it, where writes have been slow. */
+    private long logTime() {
+        return nodes.get(0).member().replica().time();
+    }
+
     private void growAndAgree(int count) throws IOException {
         grow(count);
         until(() -> nodes.stream().allMatch(ReplicatedStore::takesHandOffs));
@@ -156,8 +161,7 @@ class HandOffsTest extends TestNodes {
     @Test
     void aLaterWriteByTheSameNodeTakesItsPlace() throws IOException {
         until(() -> nodes.get(0).takesHandOffs());
-        Item before = store(0).take(
-                        "a:1:2", new HandOff(put("k", "kept"), nodes.get(0).now(), 0, 0));
+        Item before = store(0).take("a:1:2", new HandOff(put("k", "kept"), logTime(), 0, 0));
         run(0, put("k", "next"));
         assertEquals(0, store(0).waitingCount());
         assertFalse(store(0).refuse(before, "it came later"));
@@ -169,8 +173,7 @@ class HandOffsTest extends TestNodes {
     @Order(Integer.MAX_VALUE) // What was kept before stays on the disk.
     void aLaterWriteDoesNotNeedTheDiskOfTheNodeThatItPasses() {
         until(() -> nodes.get(0).takesHandOffs());
-        Item unused = store(0).take(
-                        "a:1:2", new HandOff(put("k", "kept"), nodes.get(0).now(), 0, 0));
+        Item unused = store(0).take("a:1:2", new HandOff(put("k", "kept"), logTime(), 0, 0));
         CompletableFuture<Outcome> next = nodes.get(0).execute(Transaction.of(put("k", "next")), Consistency.QUORUM);
         store(0).close();
         assertTrue(next.join().applied());
@@ -224,11 +227,10 @@ class HandOffsTest extends TestNodes {
         ReplicatedStore taker = nodes.remove(2);
         String name = taker.member().self().toString();
         taker.close();
-        long now = nodes.get(0).now();
+        long now = logTime();
         List<Item> taken = List.of(
                 Item.of(name, new HandOff(put("a", "late"), now, now, 0)),
                 Item.of(name, new HandOff(put("b", "late"), now, now, 0)));
-        until(() -> nodes.get(0).now() > now);
         run(0, put("b", "next"));
         taken.forEach(store(0)::add);
         until(() -> store(0).waitingCount() == 0);
@@ -257,8 +259,7 @@ class HandOffsTest extends TestNodes {
     void whatWasNotAppliedIsListedOnce() throws Exception {
         beginAnew();
         growAndAgree(3);
-        long now = nodes.get(0).now();
-        until(() -> nodes.get(0).now() > now);
+        long now = logTime();
         run(0, put("k", "next"));
         ReplicatedStore taker = nodes.remove(2);
         Item late = Item.of(taker.member().self().toString(), new HandOff(put("k", "late"), now, now, 0));
