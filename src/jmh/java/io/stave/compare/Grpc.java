@@ -110,8 +110,8 @@ final class Grpc implements AutoCloseable {
     }
 
     private static IllegalStateException ended(String method, HttpClientResponse response) {
-        return new IllegalStateException(
-                method + " ended with " + response.headers().entries() + response.trailers().entries());
+        return new IllegalStateException(method + " ended with "
+                + response.headers().entries() + response.trailers().entries());
     }
 
     @Override

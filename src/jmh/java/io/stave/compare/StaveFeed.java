@@ -29,7 +29,8 @@ record StaveFeed(int port) implements Feed {
     @Override
     public Future<long[]> putAll(Grpc client, List<ByteString> keys) {
         BatchRequest.Builder batch = BatchRequest.newBuilder();
-        keys.forEach(key -> batch.addOperations(Operation.newBuilder().setKey(key).setPut(VALUE)));
+        keys.forEach(
+                key -> batch.addOperations(Operation.newBuilder().setKey(key).setPut(VALUE)));
         return client.call(port, "/stave.v1.Store/Batch", batch.build().toByteString())
                 .map(answer -> parse(BatchResponse.parser(), answer).getResultsList().stream()
                         .mapToLong(OperationResult::getVersion)

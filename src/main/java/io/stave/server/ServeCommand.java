@@ -233,6 +233,9 @@ public final class ServeCommand implements Callable<Integer> {
             throw e;
         }
         greeting(server.httpPort(), server.redisPort(), server.tokenIsNeeded()).forEach(terminal.out()::println);
+        if (server.isJoining()) {
+            terminal.out().println("These work once it has joined the cluster, with a token if the others want one.");
+        }
         terminal.out().flush();
         Systemd.tellWhen(server::hasStarted);
         new CountDownLatch(1).await(); // for the signal

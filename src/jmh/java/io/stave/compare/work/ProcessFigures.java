@@ -7,9 +7,9 @@ import java.util.HashMap;
 import java.util.Map;
 
 /**
- * What Linux says of a process. {@code write_bytes} counts the bytes that the process caused to be sent to storage:
- * a page of the page cache counts when it becomes dirty, through write or through a mapping, and not again while it
- * stays so.
+ * What Linux says of a process. {@code write_bytes} counts the bytes that the process caused to be sent to storage: a
+ * page of the page cache counts when it becomes dirty, through write or through a mapping, and not again while it stays
+ * so.
  */
 public final class ProcessFigures {
     private static final Path STATUS = Path.of("/proc/self/status");

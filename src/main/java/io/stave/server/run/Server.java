@@ -403,7 +403,12 @@ public final class Server implements AutoCloseable {
 
     /** {@return whether requests need a token} */
     public boolean tokenIsNeeded() {
-        return !shared.access().isOpen() && !shared.access().isJoining();
+        return !shared.access().isOpen() && !isJoining();
+    }
+
+    /** {@return whether it serves nobody yet, for it does not know the tokens of its cluster} */
+    public boolean isJoining() {
+        return shared.access().isJoining();
     }
 
     /** Takes no new connections, lets requests end, and closes the store. */
