@@ -28,6 +28,7 @@ import java.util.Map;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
+import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -90,7 +91,8 @@ class ClusterChangesTest extends TestNodes {
     private void awaitForms() {
         until(() -> {
             try {
-                return ask(0, "", null, 0).join() != null;
+                return IntStream.range(0, nodes.size())
+                        .allMatch(node -> ask(node, "", null, 0).join() != null);
             } catch (CompletionException e) {
                 return false;
             }

@@ -7,8 +7,6 @@ import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import com.alipay.sofa.jraft.Node;
-import com.alipay.sofa.jraft.NodeManager;
 import io.stave.service.Command;
 import io.stave.service.Command.Add;
 import io.stave.service.Command.Put;
@@ -85,9 +83,7 @@ class ReplicatedStoreTest {
     private static void join(int node) throws IOException {
         Founding.join(directory.resolve("node" + node), invitation, address());
         open(node);
-        while (!OPEN.get(node).health().ready()) {
-            Thread.onSpinWait();
-        }
+        TestNodes.until(() -> OPEN.get(node).health().ready());
     }
 
     @AfterAll
@@ -375,26 +371,17 @@ class ReplicatedStoreTest {
     @Tag("long")
     void aNodeJoinsWithAnEmptyDisk() throws IOException {
         int leader = leader();
-        Node engine =
-                NodeManager.getInstance().get("data", OPEN.get(leader).member().self());
-        engine.getOptions().setSnapshotLogIndexMargin(0);
         for (int i = 0; i < 2; i++) {
             // The second snapshot cuts off the log before the first.
             run(leader, new Add(counter, 1));
-            CompletableFuture<Boolean> taken;
-            do { // again while the engine is busy with one of its own
-                CompletableFuture<Boolean> answer = new CompletableFuture<>();
-                engine.snapshot(status -> answer.complete(status.isOk()));
-                taken = answer;
-            } while (!taken.join());
+            TestNodes.until(() -> SnapshotsTest.snapshot(OPEN.get(leader))); // It may be busy with one of its own.
         }
         join(NODES);
         assertEquals("2", text(NODES, counter));
         replicasAreEqual();
         OPEN.get(leader).member().remove(OPEN.get(NODES).member().self()).join();
         OPEN.remove(NODES).close();
-        while (OPEN.values().stream().anyMatch(node -> node.replicas(Consistency.ALL) != NODES)) {
-            Thread.onSpinWait(); // they count once a second, and the next test relies on it
-        }
+        // They count once a second, and the next test relies on it.
+        TestNodes.until(() -> OPEN.values().stream().allMatch(node -> node.replicas(Consistency.ALL) == NODES));
     }
 }
