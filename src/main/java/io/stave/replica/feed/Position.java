@@ -8,6 +8,7 @@ import java.nio.ByteBuffer;
 import java.util.Arrays;
 import java.util.Base64;
 import java.util.stream.IntStream;
+import java.util.zip.CRC32C;
 
 /**
  * Where somebody has come to in the changes of a server or a cluster: for each range of slots, the version up to which
@@ -19,7 +20,8 @@ import java.util.stream.IntStream;
  * which he will.
  *
  * <p>As text, in Base64: u8 form 1, u64 id, u64 version; or where that does not say all, u8 form 2, u64 id, and for
- * each range u16 first slot, u64 version, u64 version at which the data is whole.
+ * each range u16 first slot, u64 version, u64 version at which the data is whole. Then a CRC-32C of all that: a cursor
+ * that was mistyped would skip changes without a word.
  */
 public final class Position {
 
@@ -140,7 +142,8 @@ public final class Position {
     /** As text, for clients. */
     public String encode() {
         boolean simple = versions.length == 1 && isWhole();
-        ByteBuffer bytes = ByteBuffer.allocate(HEADER_LENGTH + (simple ? Long.BYTES : versions.length * RANGE_LENGTH))
+        ByteBuffer bytes = ByteBuffer.allocate(
+                        HEADER_LENGTH + (simple ? Long.BYTES : versions.length * RANGE_LENGTH) + Integer.BYTES)
                 .put(simple ? SIMPLE : RANGES)
                 .putLong(id);
         if (simple) {
@@ -150,6 +153,7 @@ public final class Position {
                 bytes.putShort((short) from[i]).putLong(versions[i]).putLong(whole[i]);
             }
         }
+        bytes.putInt(checksum(bytes.array()));
         return Base64.getUrlEncoder().withoutPadding().encodeToString(bytes.array());
     }
 
@@ -162,6 +166,11 @@ public final class Position {
      */
     public static Position decode(String text, long id) {
         ByteBuffer bytes = ByteBuffer.wrap(Base64.getUrlDecoder().decode(text));
+        int end = bytes.limit() - Integer.BYTES;
+        if (end < 0 || bytes.getInt(end) != checksum(bytes.array())) {
+            throw noCursor(text);
+        }
+        bytes.limit(end);
         Position position;
         try {
             byte form = bytes.get();
@@ -178,6 +187,13 @@ public final class Position {
                     position.versions[0], "the cursor is of other data, or of a time before that was restored");
         }
         return position;
+    }
+
+    /** Of all but the last bytes, which are for it. */
+    private static int checksum(byte[] bytes) {
+        CRC32C crc = new CRC32C();
+        crc.update(bytes, 0, bytes.length - Integer.BYTES);
+        return (int) crc.getValue();
     }
 
     private static Position ranges(long id, ByteBuffer bytes) {

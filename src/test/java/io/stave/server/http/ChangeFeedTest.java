@@ -96,6 +96,15 @@ class ChangeFeedTest {
     }
 
     @Test
+    void aCursorWithOneWrongLetterIsRefused() {
+        String cursor = changes("").getString("cursor");
+        for (int i = 0; i < cursor.length(); i++) {
+            String wrong = cursor.substring(0, i) + (cursor.charAt(i) == 'z' ? 'y' : 'z') + cursor.substring(i + 1);
+            assertEquals(400, ask("after=" + wrong).join().statusCode(), wrong);
+        }
+    }
+
+    @Test
     void listTellsWhereItsChangesBegin() throws Exception {
         put("a1", "1");
         put("a2", "1");
