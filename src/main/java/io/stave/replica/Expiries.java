@@ -16,6 +16,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -23,7 +24,7 @@ import org.jspecify.annotations.Nullable;
  * store once, and hears of each write. If the keys are too many it forgets those that expire last, and scans again when
  * there is space.
  *
- * <p>One thread scans and takes what has expired; the one that applies the log tells what is written.
+ * <p>One thread scans and tells what has expired; the one that applies the log says what is written.
  */
 final class Expiries {
 
@@ -35,10 +36,15 @@ final class Expiries {
 
     private static final int BYTES_TOGETHER = 16 << 20;
 
+    /** Writes wait meanwhile. */
+    private static final int TOLD_TOGETHER = 1_000;
+
     /** Behind the keys of clients. */
     private static final byte[] END = {Key.DUE};
 
     private record Expiry(Key key, long time) {}
+
+    private final Consumer<Key> listener;
 
     // Guarded by this.
     private final Map<Key, Expiry> known = new HashMap<>();
@@ -56,14 +62,24 @@ final class Expiries {
     /** For the thread that scans: the key from which it goes on; null if it has seen all. */
     private byte @Nullable [] from = {};
 
-    Expiries(long mostBytes) {
+    /**
+     * Creates it.
+     *
+     * @param listener is told of each key that has expired
+     */
+    Expiries(long mostBytes, Consumer<Key> listener) {
         this.mostBytes = mostBytes;
+        this.listener = listener;
     }
 
     /** Takes note of writes that are in the store now. */
     synchronized void written(List<Write> writes) {
         for (Write write : writes) {
             if (!write.key.isOfService()) {
+                Expiry before = known.get(write.key);
+                if (before != null && before.time <= write.time) { // and nobody has looked since
+                    listener.accept(write.key);
+                }
                 note(write.key, write.value == null ? Value.NEVER : write.value.expiry());
                 if (written != null) {
                     written.add(write.key);
@@ -166,13 +182,13 @@ final class Expiries {
         return next.isEmpty() ? Long.MAX_VALUE : next.first().time;
     }
 
-    /** {@return the keys that have expired up to a time, each once} */
-    synchronized List<Key> take(long now) {
-        List<Key> expired = new ArrayList<>();
-        while (next() <= now) {
-            expired.add(next.first().key);
-            remove(next.first());
+    /** Tells of some keys that have expired up to a time, each once; returns whether there are more. */
+    synchronized boolean tell(long now) {
+        for (int i = 0; i < TOLD_TOGETHER && next() <= now; i++) {
+            Expiry first = next.first();
+            remove(first);
+            listener.accept(first.key);
         }
-        return expired;
+        return next() <= now;
     }
 }

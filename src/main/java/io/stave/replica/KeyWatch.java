@@ -48,8 +48,9 @@ public final class KeyWatch implements AutoCloseable {
 
     private volatile @Nullable BiConsumer<Transaction, Outcome> applied;
 
+    private volatile @Nullable Consumer<Key> expired;
+
     // Guarded by this.
-    private @Nullable Consumer<Key> expired;
     private Supplier<List<Watched>> watched = List::of;
     private boolean runs;
 
@@ -68,7 +69,7 @@ public final class KeyWatch implements AutoCloseable {
         if (ofExpiries != null) {
             // Now, for the next write may expire before the thread has looked.
             List<Watched> all = replicas.get();
-            all.forEach(one -> one.replica().watchExpiries(MOST_BYTES / all.size()));
+            all.forEach(one -> expiries(one, one.replica(), MOST_BYTES / all.size()));
             if (!runs) {
                 runs = true;
                 Thread thread = new Thread(this::run, "stave-expiries");
@@ -87,20 +88,25 @@ public final class KeyWatch implements AutoCloseable {
     public void applied(Transaction transaction, Outcome outcome) {
         BiConsumer<Transaction, Outcome> listener = applied;
         if (listener != null) {
-            try {
-                listener.accept(transaction, outcome);
-            } catch (RuntimeException | OutOfMemoryError e) {
-                LOG.log(Level.WARNING, "a write was not told to those who listen", e);
-            }
+            tell(() -> listener.accept(transaction, outcome));
+        }
+    }
+
+    /** Whoever applies the log must go on, whatever becomes of a listener. */
+    private static void tell(Runnable telling) {
+        try {
+            telling.run();
+        } catch (RuntimeException | OutOfMemoryError e) {
+            LOG.log(Level.WARNING, "those who listen were not told what was done to a key", e);
         }
     }
 
     private void run() {
-        for (Consumer<Key> listener = listener(); listener != null; listener = listener()) {
+        while (goesOn()) {
             List<Watched> all = replicas();
             boolean hasMore = false;
             for (Watched one : all) {
-                hasMore |= look(one, MOST_BYTES / all.size(), listener);
+                hasMore |= look(one, MOST_BYTES / all.size());
             }
             if (!hasMore) {
                 LockSupport.parkNanos(TICK_NANOS);
@@ -108,34 +114,36 @@ public final class KeyWatch implements AutoCloseable {
         }
     }
 
-    /** Who is told of expiries; null if the thread is to end. */
-    private synchronized @Nullable Consumer<Key> listener() {
+    private synchronized boolean goesOn() {
         if (expired == null) {
             runs = false;
             replicas().forEach(one -> one.replica().forgetExpiries());
         }
-        return expired;
+        return runs;
     }
 
     private synchronized List<Watched> replicas() {
         return watched.get();
     }
 
-    /** Returns whether there is more to scan. */
-    private static boolean look(Watched one, long memory, Consumer<Key> listener) {
+    private Expiries expiries(Watched one, Replica replica, long memory) {
+        return replica.watchExpiries(() -> new Expiries(memory, key -> {
+            Consumer<Key> listener = expired;
+            if (listener != null && one.leads() && replica.slots().has(key)) {
+                tell(() -> listener.accept(key));
+            }
+        }));
+    }
+
+    /** Returns whether there is more to do at once. */
+    private boolean look(Watched one, long memory) {
         try {
             Replica replica = one.replica();
-            Expiries expiries = replica.watchExpiries(memory);
+            Expiries expiries = expiries(one, replica, memory);
             boolean hasMore = expiries.scan(replica.store(), memory);
             long now = one.expiredUntil(expiries.next());
-            if (expiries.next() <= now) {
-                // Not while a batch is under way, which may give one of them more time.
-                List<Key> keys = replica.write(() -> expiries.take(now));
-                if (one.leads()) {
-                    keys.stream().filter(replica.slots()::has).forEach(listener);
-                }
-            }
-            return hasMore;
+            // Not while a batch is under way, which may give one of them more time.
+            return expiries.next() <= now && replica.write(() -> expiries.tell(now)) || hasMore;
         } catch (RuntimeException | OutOfMemoryError e) {
             LOG.log(Level.DEBUG, "expiries are not known now: the store may be being opened again", e);
             return false;

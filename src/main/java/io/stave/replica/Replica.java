@@ -187,8 +187,8 @@ public final class Replica extends ReplicaReads implements AutoCloseable {
     }
 
     /** {@return which keys expire next} That is kept track of from the first call on. */
-    Expiries watchExpiries(long memory) {
-        return Objects.requireNonNull(expiries.updateAndGet(known -> known == null ? new Expiries(memory) : known));
+    Expiries watchExpiries(Supplier<Expiries> first) {
+        return Objects.requireNonNull(expiries.updateAndGet(known -> known == null ? first.get() : known));
     }
 
     void forgetExpiries() {

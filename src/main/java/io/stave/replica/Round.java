@@ -343,6 +343,7 @@ abstract class Round extends State {
                     Reason.VALUE_TOO_LONG,
                     "together this would write more than " + mostWritten + " bytes; send less at a time");
         }
+        write.time = now;
         take(write);
         hasChunks |= write.key.isPlain();
         writes.add(write);

@@ -21,6 +21,9 @@ public abstract class State {
          */
         public boolean replaceable;
 
+        /** When it was made, by the clock by which keys expire. */
+        public long time;
+
         private long version;
 
         public Write(Key key, @Nullable Value value) {

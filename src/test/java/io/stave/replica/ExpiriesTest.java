@@ -29,6 +29,7 @@ class ExpiriesTest {
     /** The time of the store, which the test moves. */
     private volatile long now = 1;
 
+    private final List<Key> expired = new ArrayList<>();
     private Stave store;
 
     @BeforeEach
@@ -56,26 +57,44 @@ class ExpiriesTest {
         return keys;
     }
 
+    /** All that were told of up to a time. */
+    private List<Key> expired(Expiries expiries, long time) {
+        boolean more = true;
+        while (more) {
+            more = expiries.tell(time);
+        }
+        return expired;
+    }
+
+    @Test
+    void aKeyThatIsWrittenAgainHasExpiredIfItsTimeWasOver() {
+        put(2);
+        Expiries expiries = new Expiries(PLENTY, expired::add);
+        assertFalse(expiries.scan(store, PLENTY));
+        List<Write> writes = List.of(new Write(key(0), null), new Write(key(1), null));
+        writes.forEach(write -> write.time = 1_000);
+        expiries.written(writes);
+        assertEquals(List.of(key(0)), expired(expiries, 2_000));
+    }
+
     @Test
     void aScanGoesOnWhereItWas() {
         List<Key> keys = put(Expiries.SCANNED_TOGETHER + 10);
-        Expiries expiries = new Expiries(PLENTY);
+        Expiries expiries = new Expiries(PLENTY, expired::add);
         assertTrue(expiries.scan(store, PLENTY));
         assertFalse(expiries.scan(store, PLENTY));
-        assertEquals(List.of(), expiries.take(999));
-        assertEquals(keys, expiries.take(Long.MAX_VALUE - 1));
+        assertEquals(List.of(), expired(expiries, 999));
+        assertEquals(keys, expired(expiries, Long.MAX_VALUE - 1));
     }
 
     @Test
     void whatDoesNotFitIntoMemoryIsFoundInTime() {
         List<Key> keys = put(100);
         long memory = 10L * Expiries.OVERHEAD;
-        Expiries expiries = new Expiries(memory);
+        Expiries expiries = new Expiries(memory, expired::add);
         assertFalse(expiries.scan(store, memory));
-        List<Key> expired = new ArrayList<>();
         for (now = 1_000; now < 1_100; now++) {
-            expired.addAll(expiries.take(now));
-            assertEquals(keys.subList(0, (int) now - 999), expired);
+            assertEquals(keys.subList(0, (int) now - 999), expired(expiries, now));
             assertFalse(expiries.scan(store, memory));
         }
     }
@@ -83,13 +102,13 @@ class ExpiriesTest {
     @Test
     void aKeyThatIsDeletedWhileAScanReadsItDoesNotExpire() {
         put(2);
-        Expiries expiries = new Expiries(PLENTY);
+        Expiries expiries = new Expiries(PLENTY, expired::add);
         Stave overtaken = (Stave) Proxy.newProxyInstance(
                 getClass().getClassLoader(), new Class<?>[] {Stave.class}, (proxy, method, arguments) -> {
                     expiries.written(List.of(new Write(key(0), null)));
                     return method.invoke(store, arguments);
                 });
         assertFalse(expiries.scan(overtaken, PLENTY));
-        assertEquals(List.of(key(1)), expiries.take(2_000));
+        assertEquals(List.of(key(1)), expired(expiries, 2_000));
     }
 }

@@ -76,7 +76,9 @@ public final class Channels {
     /** Connects it with those on other nodes. */
     public void connect(KeyValueService service) {
         service.hear(message -> {
-            if (!events.hears(message)) {
+            if (KeyEvents.isSetting(message)) {
+                events.hear(message);
+            } else {
                 int unused = tell(message);
             }
         });
@@ -110,7 +112,9 @@ public final class Channels {
 
     /** Tells all who listen, on all nodes; returns how many do on this one. */
     public int publish(Message message) {
-        others.accept(message);
+        if (!KeyEvents.isSetting(message)) { // Changing that takes another right than publishing.
+            others.accept(message);
+        }
         return tell(message);
     }
 

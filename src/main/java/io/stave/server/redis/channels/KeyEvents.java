@@ -39,13 +39,8 @@ public final class KeyEvents {
 
     private static final Key SETTING = Key.ofServers("notify-keyspace-events");
 
-    /** Has the other nodes read the setting at once. They would within a second, but a client may write before. */
-    private static final Message CHANGED = new Message(
-            Namespace.DEFAULT,
-            false,
-            false,
-            "__stave__:notify-keyspace-events".getBytes(StandardCharsets.US_ASCII),
-            new byte[0]);
+    /** Where the other nodes hear a new setting. They would read it within a second, but a client may write before. */
+    private static final byte[] CHANGED = "__stave__:notify-keyspace-events".getBytes(StandardCharsets.US_ASCII);
 
     /** The letters of all kinds, for which {@code A} stands: some are about types that there are not. */
     private static final String ALL = "g$lshzxetd";
@@ -91,13 +86,15 @@ public final class KeyEvents {
         }
     }
 
-    /** Takes what another node has published; returns whether that was meant for this class alone. */
-    boolean hears(Message message) {
-        boolean isChange = Arrays.equals(message.channel(), CHANGED.channel());
-        if (isChange) {
-            read();
-        }
-        return isChange;
+    /** {@return whether a message is one of those by which nodes tell each other the setting} */
+    static boolean isSetting(Message message) {
+        return Arrays.equals(message.channel(), CHANGED);
+    }
+
+    /** Takes such a message of another node. */
+    synchronized void hear(Message setting) {
+        asked++;
+        begin(new String(setting.text(), StandardCharsets.US_ASCII));
     }
 
     private void read() {
@@ -148,7 +145,9 @@ public final class KeyEvents {
                 changing--;
                 asked++;
             }
-            store.publish(CHANGED);
+            if (failure == null) {
+                store.publish(new Message(Namespace.DEFAULT, false, false, CHANGED, text));
+            }
         });
     }
 
