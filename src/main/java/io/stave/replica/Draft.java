@@ -43,6 +43,7 @@ public final class Draft extends Round implements Procedure.Data {
     private final List<Runnable> afterwards = new ArrayList<>();
     private long bytesAfterwards;
     private long bytesFound;
+    private int expiries;
 
     // Where the procedure began that runs now.
     private int firstWrite;
@@ -78,6 +79,7 @@ public final class Draft extends Round implements Procedure.Data {
         for (int i = 0; i < commands.size(); i++) {
             if (outcome.results().get(i).write() != null) {
                 changes.add(decided(commands.get(i)));
+                expiries += commands.get(i).hasTimes() ? 1 : 0;
             }
         }
         return outcome.ahead(state.behind(), commands);
@@ -95,6 +97,16 @@ public final class Draft extends Round implements Procedure.Data {
         if (!keys.stream().allMatch(state.slots()::has)) {
             throw ReplicaReads.moved();
         }
+    }
+
+    /** {@return how many things are to be done so far: commands that write, and what follows them} */
+    public int effects() {
+        return changes.size() + afterwards.size();
+    }
+
+    /** {@return how many commands have given a key an expiry, also of those that were given up} */
+    public int expiries() {
+        return expiries;
     }
 
     /** Has another procedure go on with what those before it have written. */

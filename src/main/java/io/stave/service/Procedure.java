@@ -58,6 +58,14 @@ public interface Procedure {
      *
      * @param keys it uses, as far as they are known; with several shards they lie in one slot
      * @param onlyReads whether it writes nothing, so that it may be run again if nobody knows what became of it
+     * @param id if not 0, calls that begin with this one take effect once, however often they are sent in a minute
+     * @param isRepeated whether it was sent before, and may still be on its way
      */
-    record Call(List<Key> keys, byte[] request, boolean onlyReads) {}
+    record Call(List<Key> keys, byte[] request, boolean onlyReads, long id, boolean isRepeated) {
+
+        /** One that is sent once. */
+        public Call(List<Key> keys, byte[] request, boolean onlyReads) {
+            this(keys, request, onlyReads, 0, false);
+        }
+    }
 }

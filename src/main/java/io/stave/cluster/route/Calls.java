@@ -16,19 +16,25 @@ import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ThreadLocalRandom;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Brings procedures to the node that leads a group. Between nodes a request is the count (4) of the calls, and of each
- * whether it only reads (1), the count of its keys (4), these with their lengths (2), and what is to be done with its
- * length (4); the answer is a count (4) and answers with their lengths (4).
+ * whether it only reads (1), its id (8), whether it is repeated (1), the count of its keys (4), these with their
+ * lengths (2), and what is to be done with its length (4); the answer is a count (4) and answers with their lengths
+ * (4).
  */
 final class Calls {
 
     /** Longer than the other node waits for a turn, runs a script and waits for its log. */
     private static final int ANSWER_MILLIS = 30_000;
+
+    /** What is said while the lead changes. */
+    private static final Set<Reason> PASSING = Set.of(Reason.OUTCOME_UNKNOWN, Reason.UNAVAILABLE, Reason.MOVED);
 
     private final ShardClient client;
     private final Supplier<@Nullable PeerId> leads;
@@ -43,11 +49,52 @@ final class Calls {
         this.leads = leads;
     }
 
-    /** Has calls answered by whoever leads. One that nobody knows of is sent again only if all just read. */
+    /** Has calls answered by whoever leads. Those that nobody knows of are sent again here if all just read. */
     CompletableFuture<List<byte[]>> call(List<Call> calls, Deadline deadline) {
         byte[] request = encode(calls);
         boolean mayBeRepeated = calls.stream().allMatch(Call::onlyReads);
         return Retry.until(deadline, () -> attempt(request, mayBeRepeated), this::unanswered);
+    }
+
+    /**
+     * Has a shard answer calls. If nobody knows what became of them, they are sent again under the same id: where they
+     * have taken effect, the answers of that time come back.
+     *
+     * @param shard as this node reaches it at the moment
+     */
+    static CompletableFuture<List<byte[]>> once(Supplier<Shard> shard, List<Call> calls, Deadline deadline) {
+        if (calls.stream().allMatch(Call::onlyReads)) {
+            return shard.get().call(calls, deadline);
+        }
+        long id = ThreadLocalRandom.current().nextLong() | 1;
+        return shard.get().call(withId(calls, id, false), deadline).exceptionallyCompose(failure -> {
+            ServiceException first = RemoteShard.refusal(failure);
+            if (first.reason() != Reason.OUTCOME_UNKNOWN || deadline.isOver()) {
+                return CompletableFuture.failedFuture(failure);
+            }
+            List<Call> again = withId(calls, id, true);
+            // Whatever else is said of them now is not true of the first time.
+            return Retry.<List<byte[]>>until(deadline, () -> repeat(shard.get(), again, deadline), () -> first)
+                    .exceptionallyCompose(other -> CompletableFuture.failedFuture(first));
+        });
+    }
+
+    /** Completes with null if another try may do better. */
+    private static CompletableFuture<@Nullable List<byte[]>> repeat(Shard shard, List<Call> calls, Deadline deadline) {
+        return shard.call(calls, deadline).<@Nullable List<byte[]>>handle((answers, failure) -> {
+            if (failure != null
+                    && !PASSING.contains(RemoteShard.refusal(failure).reason())) {
+                throw RemoteShard.refusal(failure);
+            }
+            return answers;
+        });
+    }
+
+    private static List<Call> withId(List<Call> calls, long id, boolean isRepeated) {
+        List<Call> named = new ArrayList<>(calls);
+        Call first = calls.get(0);
+        named.set(0, new Call(first.keys(), first.request(), first.onlyReads(), id, isRepeated));
+        return named;
     }
 
     ServiceException unanswered() {
@@ -118,6 +165,8 @@ final class Calls {
             out.writeInt(calls.size());
             for (Call call : calls) {
                 out.writeBoolean(call.onlyReads());
+                out.writeLong(call.id());
+                out.writeBoolean(call.isRepeated());
                 out.writeInt(call.keys().size());
                 for (Key key : call.keys()) {
                     out.writeShort(key.stored().length);
@@ -134,11 +183,13 @@ final class Calls {
         try (DataInputStream in = new DataInputStream(request.newInput())) {
             for (int left = in.readInt(); left > 0; left--) {
                 boolean onlyReads = in.readBoolean();
+                long id = in.readLong();
+                boolean isRepeated = in.readBoolean();
                 List<Key> keys = new ArrayList<>();
                 for (int more = in.readInt(); more > 0; more--) {
                     keys.add(Key.ofStored(in.readNBytes(in.readUnsignedShort())));
                 }
-                calls.add(new Call(keys, in.readNBytes(in.readInt()), onlyReads));
+                calls.add(new Call(keys, in.readNBytes(in.readInt()), onlyReads, id, isRepeated));
             }
         }
         return calls;

@@ -112,14 +112,14 @@ public final class Router {
         return retryIfMoved(deadline -> {
             ShardMap map = shards.map();
             if (!map.isDivided()) {
-                return shards.home().call(calls, deadline);
+                return Calls.once(shards::home, calls, deadline);
             }
             int number = map.of(Slots.of(calls.get(0).keys()));
             int count = 1;
             while (count < calls.size() && isIn(number, map, calls.get(count).keys())) {
                 count++;
             }
-            return shards.shard(number).call(calls.subList(0, count), deadline);
+            return Calls.once(() -> shards.shard(number), calls.subList(0, count), deadline);
         });
     }
 

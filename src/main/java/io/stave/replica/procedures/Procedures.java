@@ -129,6 +129,13 @@ public final class Procedures implements AutoCloseable {
         /** What the calls have answered that have run, and not gone to the log yet. */
         private final List<byte[]> answers = new ArrayList<>();
 
+        /** Whether the answers are those of an earlier time. */
+        private boolean isAnswered;
+
+        // What the draft had before the first call.
+        private int effectsBefore;
+        private int expiriesBefore;
+
         Running(Procedure served, List<Call> calls, Shard shard) {
             this.served = served;
             this.calls = calls;
@@ -138,6 +145,7 @@ public final class Procedures implements AutoCloseable {
 
         void begin() {
             answers.clear();
+            isAnswered = false;
             shard.turns().alone(keys, times >= LAST_WITH_OTHERS, this);
         }
 
@@ -154,10 +162,32 @@ public final class Procedures implements AutoCloseable {
         /** Runs the next call; returns the length of its answer. */
         int runOne(Draft draft) {
             Call call = calls.get(answers.size());
+            if (answers.isEmpty() && call.id() != 0) {
+                effectsBefore = draft.effects();
+                expiriesBefore = draft.expiries();
+                List<byte[]> earlier = Receipt.find(call.id(), draft);
+                if (earlier != null) {
+                    isAnswered = answers.addAll(earlier);
+                    return earlier.stream().mapToInt(answer -> answer.length).sum();
+                }
+            }
             draft.require(call.keys());
             byte[] answer = served.run(call.request(), draft);
             answers.add(answer);
             return answer.length;
+        }
+
+        /** {@return whether there is another call that may run on the same draft} */
+        boolean hasNext() {
+            return !isAnswered && answers.size() < calls.size();
+        }
+
+        /** No more of its calls run. A receipt is needed if they did anything, or an earlier time still might. */
+        void endRun(Draft draft) {
+            Call first = calls.get(0);
+            if (first.id() != 0 && !isAnswered && (first.isRepeated() || draft.effects() > effectsBefore)) {
+                Receipt.keep(first.id(), answers, draft.expiries() > expiriesBefore, draft);
+            }
         }
 
         void again(@Nullable Key changed) {
@@ -208,9 +238,17 @@ public final class Procedures implements AutoCloseable {
             }
             all.add(first);
             turns.add(turn);
-            if (!first.separate) {
-                runNext(first, draft);
-                runFollowers(draft);
+            try {
+                if (!first.separate) {
+                    runNext(first, draft);
+                }
+                first.endRun(draft);
+                if (!first.separate) {
+                    runFollowers(draft);
+                }
+            } catch (RuntimeException | OutOfMemoryError e) { // There is no space for a receipt.
+                answer(ServiceException.refusal(e));
+                return;
             }
             commit(draft);
         }
@@ -223,7 +261,7 @@ public final class Procedures implements AutoCloseable {
 
         /** The next calls of a client whose first one has run. */
         private void runNext(Running running, Draft draft) {
-            while (running.answers.size() < running.calls.size() && !isFull(draft)) {
+            while (running.hasNext() && !isFull(draft)) {
                 Turn turn = shard.turns()
                         .join(running.calls.get(running.answers.size()).keys(), turns.get(turns.size() - 1));
                 if (turn == null) {
@@ -264,6 +302,7 @@ public final class Procedures implements AutoCloseable {
                 all.add(next);
                 turns.add(turn);
                 runNext(next, draft);
+                next.endRun(draft);
             }
         }
 

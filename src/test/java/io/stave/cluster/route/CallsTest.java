@@ -1,0 +1,109 @@
+package io.stave.cluster.route;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertNull;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+
+import io.stave.cluster.TestNodes;
+import io.stave.cluster.group.Proposal;
+import io.stave.service.Command;
+import io.stave.service.Command.Add;
+import io.stave.service.Command.Get;
+import io.stave.service.Command.Put;
+import io.stave.service.Command.SetExpiry;
+import io.stave.service.Key;
+import io.stave.service.KeyValueService.Consistency;
+import io.stave.service.Procedure.Call;
+import io.stave.service.ProcedureContract;
+import io.stave.service.ServiceException.Reason;
+import io.stave.service.Transaction;
+import io.stave.service.Value;
+import java.lang.reflect.Proxy;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
+import java.util.function.Function;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+
+/** Scripts take effect once, though nobody knows at first what became of them. */
+@Timeout(600)
+class CallsTest extends TestNodes {
+
+    private LocalShard home;
+
+    @BeforeEach
+    void serve() {
+        nodes.get(0).serve(ProcedureContract.PROCEDURE);
+        home = nodes.get(0).shards().home();
+        until(() -> nodes.get(0).health().ready());
+    }
+
+    private Deadline deadline() {
+        return Deadline.in(60_000, home.machine());
+    }
+
+    /** Sends a call whose first answer is lost, when something else has been done with it. */
+    private String call(Call call, Function<List<Call>, CompletableFuture<?>> firstTime) {
+        Shard losing = (Shard) Proxy.newProxyInstance(
+                getClass().getClassLoader(), new Class<?>[] {Shard.class}, (proxy, method, arguments) -> {
+                    @SuppressWarnings("unchecked")
+                    List<Call> calls = (List<Call>) arguments[0];
+                    return calls.get(0).isRepeated()
+                            ? home.call(calls, deadline())
+                            : firstTime.apply(calls).thenApply(done -> {
+                                throw Proposal.unknown("the test loses it");
+                            });
+                });
+        return new String(
+                Calls.once(() -> losing, List.of(call), deadline()).join().get(0), UTF_8);
+    }
+
+    private static Call count(Key key, Command... more) {
+        return ProcedureContract.call(List.of(key), data -> {
+            long number = data.execute(List.of(new Add(key, 1))).result().number();
+            var unused = data.execute(List.of(more));
+            return Long.toString(number);
+        });
+    }
+
+    private Value get(Key key) {
+        return nodes.get(0).get(key, Consistency.QUORUM).join();
+    }
+
+    @Test
+    void oneThatHasTakenEffectIsAnsweredAsThen() {
+        assertEquals("1", call(count(key("done")), calls -> home.call(calls, deadline())));
+        assertEquals("1", new String(get(key("done")).bytes(), UTF_8));
+    }
+
+    @Test
+    void oneThatArrivesLateDoesNothingThoughTheSecondTimeDidNothingEither() {
+        Key wanted = key("wanted");
+        Call takes = ProcedureContract.call(List.of(wanted), data -> {
+            boolean isThere = data.execute(List.of(new Get(wanted))).result().value() != null;
+            var unused = data.execute(isThere ? List.of(new Add(key("taken"), 1)) : List.of());
+            return String.valueOf(isThere);
+        });
+        List<Call> late = new ArrayList<>();
+        assertEquals("false", call(takes, calls -> CompletableFuture.completedFuture(late.addAll(calls))));
+        var unused = nodes.get(0)
+                .execute(Transaction.of(new Put(wanted, new byte[1])), Consistency.QUORUM)
+                .join();
+        var unusedToo = home.call(late, deadline()).join();
+        assertNull(get(key("taken")));
+    }
+
+    @Test
+    void nobodyIsToldLateThatHeHasALock() {
+        Key lock = key("lock");
+        Call takes = count(lock, new SetExpiry(lock, Command.in(3_600_000), SetExpiry.When.ALWAYS));
+        CompletionException failure =
+                assertThrows(CompletionException.class, () -> call(takes, calls -> home.call(calls, deadline())));
+        assertEquals(Reason.OUTCOME_UNKNOWN, RemoteShard.refusal(failure).reason());
+        assertEquals("1", new String(get(lock).bytes(), UTF_8));
+    }
+}
