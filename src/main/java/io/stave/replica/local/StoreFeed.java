@@ -99,6 +99,8 @@ final class StoreFeed implements Watchers.Source, AutoCloseable {
 
     private synchronized Position start() {
         if (!running && closing.getCount() > 0) {
+            // Has the store keep deletes before a cursor is handed out: it may be closed before the thread runs.
+            store.get().changes(ALL).after(0).close();
             watchers.begin(present());
             Thread thread = new Thread(this::run, "stave-watch");
             thread.setDaemon(true);
