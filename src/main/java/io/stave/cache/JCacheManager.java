@@ -4,6 +4,7 @@ import io.stave.Stave;
 import java.net.URI;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.time.format.DateTimeParseException;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -86,8 +87,15 @@ final class JCacheManager implements CacheManager {
         CacheOptions options = CacheOptions.defaults().classes(property(cache, "classes", ""));
         String maxBytes = property(cache, "maxBytes", "");
         String timeToLive = property(cache, "timeToLive", "");
-        options = maxBytes.isEmpty() ? options : options.maxBytes(Long.parseLong(maxBytes));
-        return timeToLive.isEmpty() ? options : options.timeToLive(Duration.parse(timeToLive));
+        try {
+            options = maxBytes.isEmpty() ? options : options.maxBytes(Long.parseLong(maxBytes));
+            return timeToLive.isEmpty() ? options : options.timeToLive(Duration.parse(timeToLive));
+        } catch (NumberFormatException | DateTimeParseException e) {
+            throw new IllegalArgumentException(
+                    "the cache '" + cache + "' has maxBytes '" + maxBytes + "' and timeToLive '" + timeToLive
+                            + "'; write them as 1000000 and PT10M",
+                    e);
+        }
     }
 
     private String property(String cache, String name, String other) {

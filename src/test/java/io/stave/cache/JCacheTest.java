@@ -43,6 +43,16 @@ class JCacheTest {
     }
 
     @Test
+    void aPropertyThatCannotBeReadIsNamed() {
+        try (JCacheProvider provider = new JCacheProvider()) {
+            CacheManager manager = open(provider, "timeToLive", "2s");
+            Exception refusal = assertThrows(
+                    IllegalArgumentException.class, () -> manager.createCache("c", new MutableConfiguration<>()));
+            assertTrue(refusal.getMessage().contains("timeToLive '2s'"), refusal::getMessage);
+        }
+    }
+
+    @Test
     void cachesOutliveTheirManagerAndHaveLimits() throws IOException {
         try (JCacheProvider provider = new JCacheProvider()) {
             CacheManager first = open(provider, "small.maxBytes", "300");
