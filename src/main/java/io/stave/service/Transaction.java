@@ -52,12 +52,16 @@ public record Transaction(
                                 || command instanceof Command.DropChunks);
     }
 
-    /** {@return whether it only reads and deletes, which is what a full disk needs} */
+    /**
+     * {@return whether it only reads and deletes, which is what a full disk needs} The service may note that for a
+     * while.
+     */
     public boolean onlyFreesSpace() {
         return commands.stream()
                 .allMatch(command -> command instanceof Command.Get
                         || command instanceof Command.Delete
-                        || command instanceof Command.DropChunks);
+                        || command instanceof Command.DropChunks
+                        || command instanceof Command.Put note && note.key().isOfService() && note.hasTimes());
     }
 
     /** {@return whether it has expiries, which depend on when it takes effect} */

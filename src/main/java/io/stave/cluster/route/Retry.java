@@ -44,7 +44,13 @@ final class Retry {
             } else if (deadline.isOver()) {
                 done.completeExceptionally(otherwise.get());
             } else {
-                deadline.machine().after(PAUSE_MILLIS, () -> attempt(deadline, attempt, otherwise, done));
+                deadline.machine().after(PAUSE_MILLIS, () -> {
+                    if (deadline.isOver()) { // The process may have stood still for any time.
+                        done.completeExceptionally(otherwise.get());
+                    } else {
+                        attempt(deadline, attempt, otherwise, done);
+                    }
+                });
             }
         });
     }

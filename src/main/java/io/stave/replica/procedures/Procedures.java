@@ -312,6 +312,10 @@ public final class Procedures implements AutoCloseable {
                 end(draft, null);
                 return;
             }
+            if (System.nanoTime() - began > PATIENCE_NANOS) { // They may have been sent again, long ago.
+                answer(busy("this node has stood still"));
+                return;
+            }
             CompletableFuture<Outcome> applied;
             try {
                 applied = shard.execute(transaction);

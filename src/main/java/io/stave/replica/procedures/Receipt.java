@@ -26,7 +26,8 @@ final class Receipt {
     /** Much longer than a request is tried. */
     private static final long KEPT_MILLIS = TimeUnit.MINUTES.toMillis(2);
 
-    private static final int LONGEST = 64 << 10;
+    /** No quota counts them. */
+    private static final int LONGEST = 1 << 10;
 
     private Receipt() {}
 

@@ -7,6 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 
 import io.stave.cluster.TestNodes;
 import io.stave.cluster.group.Proposal;
+import io.stave.cluster.machine.Machine;
 import io.stave.service.Command;
 import io.stave.service.Command.Add;
 import io.stave.service.Command.Get;
@@ -24,6 +25,9 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Function;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -95,6 +99,48 @@ class CallsTest extends TestNodes {
                 .join();
         var unusedToo = home.call(late, deadline()).join();
         assertNull(get(key("taken")));
+    }
+
+    @Test
+    void aScriptThatOnlyDeletesIsTakenWhenDisksAreFull() {
+        Key lock = key("released");
+        long unused = nodes.get(0)
+                .execute(Transaction.of(new Put(lock, new byte[1])), Consistency.QUORUM)
+                .join()
+                .result()
+                .version();
+        List<Boolean> frees = new CopyOnWriteArrayList<>();
+        nodes.get(0)
+                .listen(
+                        (transaction, outcome) -> {
+                            if (transaction.commands().size() == 2) { // the delete and its receipt
+                                frees.add(transaction.onlyFreesSpace());
+                            }
+                        },
+                        null);
+        Call releases = ProcedureContract.call(
+                List.of(lock),
+                data -> String.valueOf(
+                        data.execute(List.of(new Command.Delete(lock))).applied()));
+        var unusedToo = nodes.get(0).call(List.of(releases)).join();
+        until(() -> !frees.isEmpty());
+        assertEquals(List.of(true), frees);
+    }
+
+    @Test
+    void nothingIsSentAgainAfterTheProcessHasStoodStill() {
+        AtomicInteger tries = new AtomicInteger();
+        Machine frozen = (Machine) Proxy.newProxyInstance(
+                getClass().getClassLoader(), new Class<?>[] {Machine.class}, (proxy, method, arguments) -> {
+                    nanosAhead += method.getName().equals("after") ? TimeUnit.MINUTES.toNanos(3) : 0;
+                    return method.invoke(home.machine(), arguments);
+                });
+        CompletableFuture<Object> answer = Retry.until(
+                Deadline.ofRequest(frozen),
+                () -> CompletableFuture.completedFuture(tries.getAndIncrement() == 0 ? null : "sent"),
+                () -> Proposal.unknown("too late"));
+        assertThrows(CompletionException.class, answer::join);
+        assertEquals(1, tries.get());
     }
 
     @Test

@@ -253,12 +253,12 @@ class HttpTroubleTest {
     }
 
     @Test
-    void aBatchThatIsNotAtomicSaysHowMuchHasTakenEffect() {
+    void aBatchThatIsNotAtomicDoesNotSayThatNothingWasWritten() {
         executing = () -> failure = new ServiceException(Reason.DISK_FULL, "nothing was written");
         HttpResponse<String> response = send("POST", "/api/v1/batch?atomic=false", """
                 {"operations": [{"op": "put", "key": "a", "value": "1"}, {"op": "put", "key": "b", "value": "2"}]}""");
         assertEquals(507, response.statusCode());
-        assertTrue(response.body().contains("1 of 2 operations have taken effect"), response.body());
+        assertTrue(response.body().contains("other operations may have taken effect"), response.body());
     }
 
     @Test

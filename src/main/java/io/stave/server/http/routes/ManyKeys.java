@@ -243,19 +243,15 @@ public final class ManyKeys {
                 .thenApply(done -> outcomes.stream()
                         .map(outcome -> outcome.join().result())
                         .toList())
-                .exceptionallyCompose(failure -> CompletableFuture.failedFuture(inPart(failure, outcomes)));
+                .exceptionallyCompose(failure -> CompletableFuture.failedFuture(inPart(failure)));
     }
 
     /** A refusal says that nothing was written, which is true of its own command alone. */
-    private static Throwable inPart(Throwable failure, List<CompletableFuture<Outcome>> outcomes) {
-        long done = outcomes.stream()
-                .filter(outcome -> !outcome.isCompletedExceptionally())
-                .count();
-        return done > 0 && ServiceException.cause(failure) instanceof ServiceException refusal
+    private static Throwable inPart(Throwable failure) {
+        return ServiceException.cause(failure) instanceof ServiceException refusal
                 ? new ServiceException(
                         refusal.reason(),
-                        done + " of " + outcomes.size() + " operations have taken effect; of another one: "
-                                + refusal.getMessage(),
+                        "other operations may have taken effect, but for one: " + refusal.getMessage(),
                         refusal)
                 : failure;
     }

@@ -136,7 +136,7 @@ final class ServerCommands {
     }
 
     private static void set(Client client, Words words, KeyEvents events) {
-        String wanted = events.setting();
+        String wanted = null;
         for (int i = 2; i < words.count(); i += 2) {
             String name = words.text(i).toLowerCase(Locale.ROOT);
             if (name.equals(KEY_EVENTS)) {
@@ -153,7 +153,8 @@ final class ServerCommands {
                 }
             }
         }
-        if (wanted.equals(events.setting())) {
+        // Otherwise it is written though it is so already: the last try may have failed.
+        if (wanted == null || client.queue() != null && wanted.equals(events.setting())) {
             client.reply((nothing, out) -> out.ok());
         } else if (client.queue() != null) {
             throw new ReplyException("ERR " + KEY_EVENTS + " cannot be changed in a transaction or script");
