@@ -11,9 +11,11 @@ import com.alipay.sofa.jraft.entity.PeerId;
 import com.google.protobuf.Struct;
 import io.stave.cluster.ClusterClient.Loss;
 import io.stave.cluster.control.Recovery;
+import io.stave.cluster.group.Leadership;
 import io.stave.cluster.machine.Directories;
 import io.stave.cluster.members.Members;
 import io.stave.cluster.node.NodeDirectory;
+import io.stave.cluster.route.LocalShard;
 import io.stave.cluster.route.Regions;
 import io.stave.cluster.wire.Fields;
 import io.stave.service.Command.Add;
@@ -165,6 +167,16 @@ class LossTest extends TestNodes {
             assertThrows(ServiceException.class, () -> client.recover(true), "nothing is lost yet");
             lost.forEach(ReplicatedStore::close);
             awaitSilence(2);
+            // What a leader has said last may be read when the engine has given up on it.
+            PeerId gone = placed.get().get(0);
+            for (ReplicatedStore node : nodes) {
+                for (LocalShard shard : node.shards().here()) {
+                    until(() -> !shard.member().isLed());
+                    Leadership known = shard.context().leadership();
+                    known.begins(gone, known.term());
+                }
+            }
+            until(() -> nodes.stream().noneMatch(node -> node.shardList().get(0).isLed()));
             until(() -> {
                 try {
                     return client.recover(false).lost().size() == 2;

@@ -69,7 +69,7 @@ public final class Leadership {
     }
 
     /** Nobody leads any more who was elected then. */
-    synchronized void ends(long since) {
+    public synchronized void ends(long since) {
         if (since >= term) {
             leader = null;
         }

@@ -159,6 +159,12 @@ public final class Shards implements ShardSource, AutoCloseable {
     public void replicas(Map<Endpoint, List<ShardState>> said) {
         replicas = said;
         others = said.keySet().stream().filter(node -> !node.equals(self)).toList();
+        for (LocalShard shard : here.all()) {
+            // The engine says when a leader is lost, but only once, and only to who votes.
+            if (!shard.member().votes() || !shard.member().isLed()) {
+                forgetLostLeader(shard.context().number(), shard.context().leadership(), said);
+            }
+        }
         NodeContext node = home.context().node();
         said.values().stream()
                 .flatMap(List::stream)
@@ -169,6 +175,18 @@ public final class Shards implements ShardSource, AutoCloseable {
                         node.epoch().get(),
                         leader.applied(),
                         node.handOffs().contact(leader.number()).isInDoubt()));
+    }
+
+    /** Else the shard would count as led for ever, and nobody could have it go on without the nodes that are lost. */
+    private static void forgetLostLeader(int number, Leadership known, Map<Endpoint, List<ShardState>> said) {
+        long term = known.term();
+        PeerId leader = known.leader();
+        if (leader != null
+                && said.getOrDefault(leader.getEndpoint(), List.of()).stream()
+                        .noneMatch(
+                                replica -> replica.number() == number && (replica.leads() || replica.term() < term))) {
+            known.ends(term);
+        }
     }
 
     @Override
