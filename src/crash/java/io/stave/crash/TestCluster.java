@@ -523,10 +523,23 @@ final class TestCluster implements AutoCloseable {
         }
         calmSince = System.nanoTime();
         await(() -> {
+            members.forEach(this::endIfAsked);
             members.forEach(this::startAgain);
             return operator.isIdle() && members.stream().allMatch(this::isReady);
         });
         spoilt = NOBODY;
+    }
+
+    /** A node asks for a restart if it finds out only while it runs that its directory is an older copy. */
+    private void endIfAsked(int which) {
+        Jvm process = nodes.get(which).process;
+        if (process != null && process.isAlive() && process.output().contains("Restart it: then it joins")) {
+            try {
+                kill(which);
+            } catch (InterruptedException e) {
+                throw new AssertionError("interrupted", e);
+            }
+        }
     }
 
     /** Ends whatever was done to the nodes, and starts those that do not run, but for those that are lost. */
