@@ -94,11 +94,10 @@ class ClusterPromisesTest {
     @Test
     void keysLiveAsLongAsTheyShould() {
         ExpiringKey key = new ExpiringKey("key", 0, seconds(1));
-        assertTrue(key.seen(true, seconds(0.2), seconds(0.25)));
-        breaks(() -> key.seen(false, seconds(0.4), seconds(0.45)));
-        assertTrue(key.seen(true, seconds(0.7), seconds(0.71)));
-        assertTrue(key.seen(true, seconds(0.95), seconds(1)));
-        assertTrue(key.seen(true, seconds(1.2), seconds(1.28)));
+        breaks(() -> new ExpiringKey("early", 0, seconds(1)).seen(false, seconds(0.4), seconds(0.45)));
+        for (int millis = 40; millis <= 1_240; millis += 50) {
+            assertTrue(key.seen(true, seconds(millis / 1e3), seconds(millis / 1e3 + 0.01)));
+        }
         breaks(() -> key.seen(true, seconds(1.3), seconds(1.31)));
         ExpiringKey other = new ExpiringKey("other", 0, seconds(1));
         assertTrue(other.seen(true, seconds(1.2), seconds(1.21)));

@@ -9,15 +9,16 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * A key that one client has written with an expiry: it has to be there until then, not much longer, and never again.
- * Time in which no node leads the key's shard may come on top, and lies between two answers about the key.
+ * Time in which no node leads the key's shard, or writes are held up, may come on top, and lies between two answers
+ * about the key.
  */
 final class ExpiringKey {
 
     /** So much later a key may go. */
     private static final long LATE_NANOS = TimeUnit.MILLISECONDS.toNanos(250);
 
-    /** Answers come more often than this while a node leads. */
-    private static final long SILENCE_NANOS = TimeUnit.MILLISECONDS.toNanos(300);
+    /** The time of a log stops when a write has waited for so long. Else answers come more often than this. */
+    private static final long SILENCE_NANOS = TimeUnit.MILLISECONDS.toNanos(90);
 
     /** So often it is looked for when it has gone. */
     private static final int LOOKS_AFTER = 5;
