@@ -232,6 +232,7 @@ class HandOffsTest extends TestNodes {
                 Item.of(name, new HandOff(put("a", "late"), now, now, 0)),
                 Item.of(name, new HandOff(put("b", "late"), now, now, 0)));
         run(0, put("b", "next"));
+        awaitSilence(1); // As long as it counts as there, it has said that it keeps nothing.
         taken.forEach(store(0)::add);
         until(() -> store(0).waitingCount() == 0);
         assertEquals("late", get(0, "a", Consistency.QUORUM));
@@ -264,6 +265,7 @@ class HandOffsTest extends TestNodes {
         ReplicatedStore taker = nodes.remove(2);
         Item late = Item.of(taker.member().self().toString(), new HandOff(put("k", "late"), now, now, 0));
         taker.close();
+        awaitSilence(1);
         store(0).add(late);
         until(() -> store(0).refusedCount() == 1);
         try (HandOffStore kept = new HandOffStore(NodeContext.handOffs(NodeDirectory.of(directory.resolve("node2"))))) {
