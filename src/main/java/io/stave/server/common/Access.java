@@ -2,6 +2,7 @@ package io.stave.server.common;
 
 import io.stave.backup.TextFile;
 import io.stave.cluster.machine.Directories;
+import io.stave.cluster.node.NodeDirectory;
 import io.stave.server.common.Grant.Right;
 import io.stave.service.Namespace;
 import io.stave.service.ServiceException;
@@ -50,6 +51,14 @@ public final class Access {
     private static final Pattern COMMENT = Pattern.compile("(^|[\\s\\p{Z}])[#;].*");
     private static final Pattern SPACE = Pattern.compile("[\\s\\p{Z}]+");
 
+    /**
+     * With its digest, this stands for a token that was withdrawn in a cluster: a node that has not heard of that might
+     * bring the token as a new one. It is a comment, for earlier releases read the file too.
+     */
+    private static final String WITHDRAWN = "# withdrawn ";
+
+    static final int MOST_WITHDRAWN = 1_000;
+
     private record Token(Grant grant, byte[] digest) {
         String line() {
             Namespace namespace = grant.namespace();
@@ -66,6 +75,7 @@ public final class Access {
     private record Stamp(FileTime time, long size, @Nullable Object key) {}
 
     private final Path file;
+    private final boolean isShared;
     private volatile List<Token> tokens;
     private volatile boolean guarded;
     private volatile boolean joining;
@@ -80,6 +90,7 @@ public final class Access {
      */
     public Access(Path directory) throws IOException {
         this.file = file(directory);
+        this.isShared = Files.isDirectory(NodeDirectory.of(directory));
         this.read = stamp();
         this.tokens = read == null ? List.of() : tokens(lines(file));
     }
@@ -286,19 +297,36 @@ public final class Access {
         AtomicBoolean found = new AtomicBoolean();
         change(file, lines -> {
             List<String> fewer = new ArrayList<>();
+            List<String> marks = new ArrayList<>();
             List<Token> unused = tokens(lines); // fails if there is a line that is none
             for (String line : lines) {
                 Token token = token(line);
                 if (token != null && token.grant.name().equals(name)) {
                     found.set(true);
+                    marks.add(WITHDRAWN + HexFormat.of().formatHex(token.digest));
                 } else {
-                    fewer.add(line);
+                    (line.startsWith(WITHDRAWN) ? marks : fewer).add(line);
                 }
+            }
+            if (isShared) {
+                fewer.addAll(marks.subList(Math.max(0, marks.size() - MOST_WITHDRAWN), marks.size()));
             }
             return fewer;
         });
         readAgain();
         return found.get();
+    }
+
+    /** {@return the lines without those of tokens that one of them says were withdrawn} */
+    static List<String> withoutWithdrawn(List<String> lines) {
+        List<String> digests = lines.stream()
+                .filter(line -> line.startsWith(WITHDRAWN))
+                .map(line -> line.substring(WITHDRAWN.length()).strip())
+                .filter(digest -> digest.length() == 2 * TOKEN_BYTES)
+                .toList();
+        return lines.stream()
+                .filter(line -> line.startsWith(WITHDRAWN) || digests.stream().noneMatch(line::contains))
+                .toList();
     }
 
     private void readAgain() throws IOException {

@@ -9,6 +9,7 @@ import io.stave.service.KeyValueService.Consistency;
 import io.stave.service.Transaction;
 import io.stave.service.Value;
 import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
 import java.nio.charset.StandardCharsets;
@@ -67,7 +68,10 @@ public final class SharedTokens {
         }
         boolean isMember = service.health().ready();
         underWay = service.get(KEY, Consistency.ONE)
-                .thenCompose(this::exchange)
+                // The data of this node may be older than its tokens, and only tells whether to ask the leader.
+                .thenCompose(seen -> isSettled(seen)
+                        ? CompletableFuture.completedFuture(null)
+                        : service.get(KEY, Consistency.QUORUM).thenCompose(this::exchange))
                 .thenAccept(done -> {
                     if (isMember) {
                         access.refresh();
@@ -96,11 +100,25 @@ public final class SharedTokens {
         Object unused = underWay.join();
     }
 
+    private static List<String> lines(@Nullable Value common) {
+        return common == null
+                ? List.of()
+                : new String(common.bytes(), StandardCharsets.UTF_8).lines().toList();
+    }
+
+    /** Whether nothing has changed, here or elsewhere. */
+    private boolean isSettled(@Nullable Value common) {
+        try {
+            List<String> before = Access.lines(lastCommon);
+            return before.equals(lines(common)) && before.equals(Access.lines(file));
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+    }
+
     private CompletableFuture<@Nullable Void> exchange(@Nullable Value common) {
         try {
-            List<String> theirs = common == null
-                    ? List.of()
-                    : new String(common.bytes(), StandardCharsets.UTF_8).lines().toList();
+            List<String> theirs = lines(common);
             List<String> before = Access.lines(lastCommon);
             if (!before.isEmpty()) {
                 Access.requireWhole(file); // else all nodes would forget their tokens
@@ -111,12 +129,13 @@ public final class SharedTokens {
             own.stream()
                     .filter(line -> !before.contains(line) && !theirs.contains(line))
                     .forEach(merged::add);
-            if (merged.equals(theirs)) {
-                take(merged, own, before);
+            List<String> next = Access.withoutWithdrawn(merged);
+            if (next.equals(theirs)) {
+                take(next, own, before);
                 return CompletableFuture.completedFuture(null);
             }
             Condition unchanged = common == null ? Condition.ABSENT : Condition.version(common.version());
-            byte[] text = String.join("\n", merged).getBytes(StandardCharsets.UTF_8);
+            byte[] text = String.join("\n", next).getBytes(StandardCharsets.UTF_8);
             // If another node was faster, the next look begins with what it has written.
             return service.execute(
                             Transaction.of(new Put(KEY, text, null, Value.NEVER, unchanged, false)), Consistency.QUORUM)

@@ -11,17 +11,23 @@ import io.stave.cluster.node.NodeDirectory;
 import io.stave.replica.local.LocalStore;
 import io.stave.server.common.Grant.Right;
 import io.stave.service.KeyValueService;
+import io.stave.service.KeyValueService.Consistency;
 import io.stave.service.ServiceException;
 import java.io.IOException;
 import java.lang.reflect.Proxy;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
+import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tokens that are made and withdrawn on several nodes; a store stands for what they share. */
 class SharedTokensTest {
@@ -67,7 +73,69 @@ class SharedTokensTest {
                 assertEquals("other", access.of(other).name());
                 assertEquals(2, access.grants().size());
             }
+
+            List<String> edited = new ArrayList<>(Access.lines(Access.file(first)));
+            assertTrue(edited.removeIf(line -> line.startsWith("other ")));
+            Files.write(Access.file(first), edited);
+            exchange(ofFirst, ofSecond);
+            assertThrows(AccessException.class, () -> new Access(second).of(other), "it was deleted by hand");
         }
+    }
+
+    /** Its node has given it to the others, and has not heard yet that they have it. */
+    @ParameterizedTest
+    @ValueSource(strings = {"first", "second"})
+    void aTokenStaysWithdrawnThatWasMadeJustBefore(String where) throws IOException {
+        Path first = node("first");
+        Path second = node("second");
+        String secret = new Access(first).create(new Grant("leaked", Right.ADMIN, null));
+        try (LocalStore common = LocalStore.open(directory.resolve("store"), Durability.OS, Map.of())) {
+            SharedTokens ofFirst = new SharedTokens(common, new Access(first), first);
+            SharedTokens ofSecond = new SharedTokens(common, new Access(second), second);
+            ofFirst.exchange();
+            ofFirst.await();
+            exchange(ofSecond);
+            assertTrue(new Access(directory.resolve(where)).delete("leaked"));
+            exchange(ofSecond);
+            exchange(ofFirst, ofSecond);
+        }
+        for (Path node : List.of(first, second)) {
+            assertThrows(AccessException.class, () -> new Access(node).of(secret));
+        }
+    }
+
+    /** As one that has forgotten something, and gets all data again. */
+    @Test
+    void aNodeWhoseDataIsBehindItsTokensKeepsThem() throws IOException {
+        Path data = node("first");
+        Access access = new Access(data);
+        String secret = access.create(new Grant("shop", Right.READ, null));
+        try (LocalStore common = LocalStore.open(directory.resolve("store"), Durability.OS, Map.of())) {
+            exchange(new SharedTokens(common, access, data));
+            KeyValueService behind = (KeyValueService) Proxy.newProxyInstance(
+                    KeyValueService.class.getClassLoader(),
+                    new Class<?>[] {KeyValueService.class},
+                    (proxy, method, arguments) -> method.getName().equals("get") && arguments[1] == Consistency.ONE
+                            ? CompletableFuture.completedFuture(null)
+                            : method.invoke(common, arguments));
+            exchange(new SharedTokens(behind, access, data));
+        }
+        assertFalse(access.isOpen());
+        assertEquals("shop", access.of(secret).name());
+    }
+
+    @Test
+    void onlyTheLastWithdrawnTokensAreRemembered() throws IOException {
+        Path data = node("first");
+        List<String> old = IntStream.range(0, Access.MOST_WITHDRAWN)
+                .mapToObj(number -> "# withdrawn %064d".formatted(number))
+                .toList();
+        Files.write(Access.file(data), old);
+        Access access = new Access(data);
+        assertFalse(access.create(new Grant("shop", Right.READ, null)).isEmpty());
+        assertTrue(access.delete("shop"));
+        List<String> lines = Access.lines(Access.file(data));
+        assertEquals(old.subList(1, old.size()), lines.subList(0, lines.size() - 1));
     }
 
     /** Does something whenever a method of a service is called, whose answer it may give. */
