@@ -140,13 +140,30 @@ public final class ClusterClient implements AutoCloseable {
         return !ask(Membership.REMOVE, Fields.of("name", member)).containsFields("left");
     }
 
-    /** {@return of how many shards a member has a replica; -1 if it is no member} */
+    /** {@return of how many shards a member has a replica} */
     public long replicas(String member) {
-        return members().stream().anyMatch(known -> known.node().equals(member))
-                ? shards().stream()
-                        .filter(shard -> shard.nodes().contains(member))
-                        .count()
-                : -1;
+        return shards().stream().filter(shard -> shard.nodes().contains(member)).count();
+    }
+
+    /**
+     * {@return whether the leader says that a node is no member; false while none can be reached}
+     *
+     * <p>What other nodes know does not count: one that joins knows of no members, and one that has left counts itself.
+     *
+     * @param member {@code host:port}
+     */
+    public boolean hasLeft(String member) {
+        for (PeerId node : nodes()) {
+            try {
+                Struct unused = askMember(node.toString(), Membership.FIND, Fields.of("name", member));
+                return false;
+            } catch (ServiceException refusal) {
+                if (String.valueOf(refusal.getMessage()).startsWith(Membership.NO_SUCH_NODE)) {
+                    return true;
+                }
+            }
+        }
+        return false;
     }
 
     /** {@return the shards that have data, and where their replicas are} */

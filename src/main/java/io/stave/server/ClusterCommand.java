@@ -157,7 +157,8 @@ public final class ClusterCommand {
         void run() throws IOException, InterruptedException {
             try (ClusterClient cluster = new ClusterClient(data)) {
                 long before = -1;
-                for (long left = cluster.remove(node) ? -1 : 0; left >= 0; left = cluster.replicas(node)) {
+                for (boolean isOut = cluster.remove(node); !isOut; isOut = cluster.hasLeft(node)) {
+                    long left = cluster.replicas(node);
                     if (left > 0 && left != before) {
                         print("its data moves, " + left + (left == 1 ? " shard is" : " shards are") + " left");
                         before = left;

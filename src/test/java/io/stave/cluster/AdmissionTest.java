@@ -80,6 +80,26 @@ class AdmissionTest {
         }
     }
 
+    /** Whoever believed it might switch a voter off. */
+    @Test
+    void aNodeThatJoinsDoesNotSayThatOthersHaveLeft() throws Exception {
+        String founder = "127.0.0.1:" + NetworkTest.freePort();
+        String secret = Founding.found(directory.resolve("founder"), founder);
+        Path joining = directory.resolve("joining");
+        try (ReplicatedStore unused = ReplicatedStore.open(directory.resolve("founder"), Map.of())) {
+            Founding.join(joining, secret, "127.0.0.1:" + NetworkTest.freePort());
+            try (ClusterClient client = new ClusterClient(joining)) {
+                TestNodes.until(() -> client.hasLeft("127.0.0.1:1"));
+                assertFalse(client.hasLeft(founder));
+            }
+        }
+        try (ReplicatedStore alone = ReplicatedStore.open(joining, Map.of());
+                ClusterClient client = new ClusterClient(joining)) {
+            assertEquals(1, alone.members().size(), "it knows of itself alone");
+            assertFalse(client.hasLeft(founder));
+        }
+    }
+
     /** The connection ends: an answer that refuses would come from whoever carries these out. */
     @Test
     void whoHasNoCertificateCanAskForNothingElse() {

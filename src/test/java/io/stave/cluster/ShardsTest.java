@@ -254,9 +254,10 @@ class ShardsTest extends TestNodes {
             join();
             String last = nodes.get(3).member().self().getEndpoint().toString();
             until(() -> nodes.get(3).shards().here().size() > 0 && isSettled(4));
-            try (ClusterClient client = new ClusterClient(directory.resolve("node0"))) {
+            // In the name of the node that leaves, which goes on counting itself.
+            try (ClusterClient client = new ClusterClient(directory.resolve("node3"))) {
                 assertFalse(client.remove(last));
-                until(() -> client.replicas(last) < 0);
+                until(() -> client.hasLeft(last));
             }
             until(() -> isSettled(3));
             try (ReplicatedStore removed = nodes.remove(3)) {

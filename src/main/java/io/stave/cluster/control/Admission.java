@@ -261,8 +261,9 @@ public final class Admission {
                         replica -> Fields.of("member", peer != null && members().contains(peer)));
     }
 
+    /** Who hears that a node is no member may switch it off. So this too takes a leader whom a majority follows. */
     private CompletableFuture<Struct> find(Struct request) {
-        return CompletableFuture.completedFuture(Fields.of("name", named(request)));
+        return member.get().upToDate().thenApply(replica -> Fields.of("name", named(request)));
     }
 
     /** The member that a request names by its address or whole name. */
@@ -275,7 +276,7 @@ public final class Admission {
                 .findFirst()
                 .orElseThrow(() -> new ServiceException(
                         Reason.UNAVAILABLE,
-                        "there is no node " + name + " in the cluster; there are "
+                        Membership.NO_SUCH_NODE + name + " in the cluster; there are "
                                 + members.stream()
                                         .map(one -> one.getEndpoint().toString())
                                         .collect(Collectors.joining(", "))));

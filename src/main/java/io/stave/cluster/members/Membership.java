@@ -38,6 +38,9 @@ public final class Membership {
     public static final String FIND = "find";
     public static final String IS_MEMBER = "is-member";
 
+    /** How the refusal of a request about a node begins that is no member, in every release. */
+    public static final String NO_SUCH_NODE = "there is no node ";
+
     /** Which shards there are. */
     public static final String SHARDS = "shards";
 
