@@ -6,6 +6,7 @@ import java.io.IOException;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.SplittableRandom;
+import java.util.function.BooleanSupplier;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
@@ -32,6 +33,7 @@ final class ChangesErrand implements Errand {
     private record Written(long least, long by) {}
 
     private final String prefix;
+    private final BooleanSupplier mayBeLost;
 
     /** The last one of each key. */
     private final Map<String, Written> written = new HashMap<>();
@@ -47,8 +49,10 @@ final class ChangesErrand implements Errand {
      * Creates it.
      *
      * @param prefix of the keys, with braces
+     * @param mayBeLost whether a cursor may be refused by now
      */
-    ChangesErrand(String prefix) {
+    ChangesErrand(String prefix, BooleanSupplier mayBeLost) {
+        this.mayBeLost = mayBeLost;
         this.prefix = prefix;
     }
 
@@ -80,7 +84,11 @@ final class ChangesErrand implements Errand {
         Answer page = web.call(new Request("GET /api/v1/changes?limit=3&prefix="
                 + prefix.replace("{", "%7B").replace("}", "%7D")
                 + (cursor.isEmpty() ? "" : "&after=" + cursor) + " HTTP/1.1\r\nHost: localhost\r\n\r\n"));
-        if (page.status() == 410) {
+        if (page.status() == 410 && mayBeLost.getAsBoolean()) {
+            cursor = "";
+            written.clear();
+            return true;
+        } else if (page.status() == 410) {
             throw new AssertionError("a cursor is refused that is some minutes old");
         } else if (page.status() != 200) {
             return true; // An earlier release may have no changes to show.

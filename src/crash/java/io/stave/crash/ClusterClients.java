@@ -8,6 +8,7 @@ import io.stave.crash.ServerConnection.Request;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.List;
 import java.util.Map;
 import java.util.SplittableRandom;
@@ -16,7 +17,10 @@ import java.util.concurrent.ConcurrentMap;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.concurrent.locks.Lock;
 import java.util.concurrent.locks.LockSupport;
+import java.util.concurrent.locks.ReadWriteLock;
+import java.util.concurrent.locks.ReentrantReadWriteLock;
 
 /**
  * Clients of a cluster, over HTTP and the Redis protocol. They share a few keys, whose histories are kept. From time to
@@ -50,6 +54,7 @@ final class ClusterClients implements AutoCloseable {
     private final List<LockHistory> locks = List.of(new LockHistory(), new LockHistory());
     private final ConcurrentMap<Integer, Allowance> allowances = new ConcurrentHashMap<>();
     private final boolean scripts;
+    private final String token;
     private final PlainWrites plain = new PlainWrites();
     private final List<Thread> threads = new ArrayList<>();
     private final List<NodeWatch> watches = new ArrayList<>();
@@ -59,7 +64,12 @@ final class ClusterClients implements AutoCloseable {
     final AtomicLong reads = new AtomicLong();
     final AtomicLong writes = new AtomicLong();
     final AtomicLong unanswered = new AtomicLong();
-    private volatile int nodes = TestCluster.NODES;
+
+    /** Each client holds it for reading while it does something. */
+    private final ReadWriteLock activity = new ReentrantReadWriteLock(true);
+
+    private volatile List<Integer> nodes = List.of(0, 1, 2);
+    private volatile boolean wereRecovered;
     private volatile int generation;
 
     /** When a node first refused to use two slots together. */
@@ -79,16 +89,16 @@ final class ClusterClients implements AutoCloseable {
      *
      * @param release the class path that the nodes begin with: an earlier release runs no scripts
      */
-    ClusterClients(
-            List<InetSocketAddress> http, List<InetSocketAddress> redis, String release, SplittableRandom random) {
+    ClusterClients(TestCluster cluster, String release, SplittableRandom random) {
         this.scripts = release.endsWith(System.getProperty("java.class.path"));
-        this.http = http;
-        this.redis = redis;
+        this.token = cluster.token();
+        this.http = cluster.http();
+        this.redis = cluster.redis();
         for (int i = 0; i < http.size(); i++) {
             watches.add(new NodeWatch(i, http.get(i)));
         }
         for (int i = 0; i < CLIENTS; i++) {
-            ClusterUser client = new ClusterUser(this, i, i % nodes, random.split());
+            ClusterUser client = new ClusterUser(this, i, i % TestCluster.NODES, random.split());
             threads.add(new Thread(client::run, "client-" + i));
         }
     }
@@ -98,13 +108,36 @@ final class ClusterClients implements AutoCloseable {
         threads.forEach(Thread::start);
     }
 
-    /** Clients speak to the first of the nodes, so many. */
-    void nodes(int count) {
-        nodes = count;
+    /** Clients speak to these nodes from now on. */
+    void nodes(Collection<Integer> members) {
+        nodes = List.copyOf(members);
     }
 
-    int nodes() {
-        return nodes;
+    int anyNode(SplittableRandom random) {
+        List<Integer> now = nodes;
+        return now.get(random.nextInt(now.size()));
+    }
+
+    /** To be held by a client while it does something. */
+    Lock activity() {
+        return activity.readLock();
+    }
+
+    /** Has most nodes be lost while no client does anything, so that the survivor may have all that was said. */
+    void loseMajority(Procedure.Action loss) throws IOException, InterruptedException {
+        activity.writeLock().lock();
+        try {
+            loss.run();
+            plain.loseHandedOff();
+            wereRecovered = true;
+        } finally {
+            activity.writeLock().unlock();
+        }
+    }
+
+    /** Whether the cluster has gone on without a majority, after which nobody can tell whether changes are missing. */
+    boolean wereRecovered() {
+        return wereRecovered;
     }
 
     /** Has clients leave the speed of the cluster to others: they pause for longer, and write no long values. */
@@ -158,7 +191,7 @@ final class ClusterClients implements AutoCloseable {
         ServerConnection connection =
                 new ServerConnection((overHttp ? http : redis).get(node), overHttp, PATIENCE_MILLIS);
         connection.listener(watches.get(node)::judge);
-        return connection;
+        return connection.logIn(token);
     }
 
     PlainWrites plain() {
@@ -184,7 +217,7 @@ final class ClusterClients implements AutoCloseable {
     /** Sends a request to one node after the other until it is answered. */
     Answer insist(Request request, SplittableRandom random) throws IOException {
         while (!closed) {
-            int node = random.nextInt(nodes);
+            int node = anyNode(random);
             try (ServerConnection server = connect(node, true)) {
                 if (random.nextBoolean()) {
                     server.leaveAfter(request, request.length(), random);
@@ -222,7 +255,8 @@ final class ClusterClients implements AutoCloseable {
                     Operation begun =
                             new Operation(Kind.WRITE, 0, value, start, KeyHistory.NEVER, "uploader at " + node, false);
                     history.add(begun);
-                    try (ServerConnection server = new ServerConnection(http.get(node), true, PATIENCE_MILLIS)) {
+                    try (ServerConnection server =
+                            new ServerConnection(http.get(node), true, PATIENCE_MILLIS).logIn(token)) {
                         Answer answer =
                                 server.call(server.put(history.key(), bytes, Long.MAX_VALUE, random.nextBoolean()));
                         history.end(begun, KeyWriter.ended(begun, answer, System.nanoTime()));

@@ -196,7 +196,7 @@ enum ClusterFault {
     DIVIDE(true, false) {
         @Override
         void strike(TestCluster cluster, SplittableRandom random) throws IOException, InterruptedException {
-            cluster.operator.divide();
+            cluster.operator.divideFurther(1);
             TimeUnit.MILLISECONDS.sleep(random.nextInt(5_000));
             cluster.kill(random.nextInt(TestCluster.NODES));
         }

@@ -17,7 +17,7 @@ import org.jspecify.annotations.Nullable;
 /** Does to a {@link TestCluster} what whoever runs a cluster does with {@code stave cluster}. */
 final class ClusterOperator {
 
-    private static final int MOST_SHARDS = 4;
+    private static final int MOST_SHARDS = 5;
 
     /** Those that come and go. */
     private static final List<Integer> MORE =
@@ -38,7 +38,7 @@ final class ClusterOperator {
             Thread thread = new Thread(
                     () -> {
                         try {
-                            new Procedure.Run(TestCluster.NOBODY, action).finish(cluster);
+                            new Procedure.Run(TestCluster.NOBODY, TestCluster.NOBODY, action).finish(cluster);
                             done.complete(null);
                         } catch (Throwable e) {
                             done.completeExceptionally(e);
@@ -79,6 +79,18 @@ final class ClusterOperator {
         return all.get(random.nextInt(all.size()));
     }
 
+    /** A member that is not the given node, by any number. */
+    int other(int node, int which) {
+        List<Integer> others =
+                cluster.members().stream().filter(one -> one != node).toList();
+        return others.get(which % others.size());
+    }
+
+    /** Whether a node can be removed now. One that has lost something would join again by itself. */
+    boolean mayLeave(int node) {
+        return isIdle() && cluster.members().contains(node) && node != cluster.spoilt();
+    }
+
     /** In how many shards the data lies. */
     int shards() throws IOException {
         try (ClusterClient client = cluster.client(TestCluster.NOBODY)) {
@@ -86,9 +98,9 @@ final class ClusterOperator {
         }
     }
 
-    /** Has the data spread over one shard more, unless there are many; does not wait for that. */
-    void divide() throws IOException {
-        ask(Math.min(MOST_SHARDS, Math.max(1, shards()) + 1));
+    /** Has the data spread over some shards more, unless there are many; does not wait for that. */
+    void divideFurther(int more) throws IOException {
+        ask(Math.min(MOST_SHARDS, Math.max(1, shards()) + more));
     }
 
     /** Likewise over so many, and waits until they have it. */
@@ -114,9 +126,7 @@ final class ClusterOperator {
         node.replaces = replaced;
         cluster.add(which);
         await("node " + which + " as a member", () -> {
-            if (!node.isAlive() && !node.isLost) {
-                cluster.start(which);
-            }
+            cluster.startAgain(which);
             return cluster.isReady(which);
         });
         node.replaces = "";
@@ -155,16 +165,23 @@ final class ClusterOperator {
         cluster.did(Deed.REMOVE);
         await("that node " + which + " is removed", () -> {
             try (ClusterClient client = cluster.client(which)) {
-                return client.replicas(name) < 0 || client.remove(name);
+                return client.hasLeft(name) || client.remove(name);
             }
         });
     }
 
+    /** Has a node take the place of another one, and ends that one. */
+    void replace(int old, int next) throws IOException, InterruptedException {
+        join(next, cluster.name(old));
+        awaitLeft(old);
+        retire(old);
+    }
+
     /** Waits until a node is no member, which others see to. */
-    void awaitLeft(int which) throws InterruptedException {
+    private void awaitLeft(int which) throws InterruptedException {
         await("that node " + which + " leaves", () -> {
             try (ClusterClient client = cluster.client(which)) {
-                return client.replicas(cluster.name(which)) < 0;
+                return client.hasLeft(cluster.name(which));
             }
         });
     }
@@ -175,16 +192,28 @@ final class ClusterOperator {
         cluster.kill(which);
         cluster.wipe(which);
         cluster.node(which).isLost = false;
+        cluster.node(which).isLeaving = false;
     }
 
     /** Stops a node as it is asked to, and starts it again. */
     void restart(int which) throws IOException, InterruptedException {
         TestNode node = cluster.node(which);
-        if (node.runs()) {
-            node.process.terminate();
+        Jvm last = node.runs() ? node.process : null;
+        if (last != null) {
+            last.terminate();
         }
-        await("the end of node " + which, () -> !node.isAlive());
+        await("the end of node " + which, () -> last == null || !last.isAlive());
         join(which, "");
+    }
+
+    /** Starts a node that has forgotten something, and waits until it is a member under another name. */
+    void rejoin(int which) throws IOException, InterruptedException {
+        TestNode node = cluster.node(which);
+        String before = node.name();
+        await("node " + which + " as a new member", () -> {
+            cluster.tend(which);
+            return !node.name().equals(before) && cluster.isReady(which);
+        });
     }
 
     /** Has the cluster go on with a node that is left alone. */
@@ -217,10 +246,10 @@ final class ClusterOperator {
                 }
                 int unused = cluster.run(
                         which, "cluster", "create", "--data", data, "--cluster-address", cluster.name(which));
-            } else if (!node.isAlive()) {
+            } else if (!node.isAlive() && !node.isLost) {
                 cluster.start(which);
             }
-            return cluster.isReady(which);
+            return cluster.isReady(which) && (backups == null || cluster.probes.showsWitness(which));
         });
     }
 

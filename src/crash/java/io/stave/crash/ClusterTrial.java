@@ -77,8 +77,9 @@ public final class ClusterTrial {
         }
         String release = settings.getOrDefault("release", System.getProperty("java.class.path"));
         try (TestCluster cluster = new TestCluster(directory, isolated, options, release);
-                ClusterClients clients = new ClusterClients(cluster.http(), cluster.redis(), release, random.split());
+                ClusterClients clients = new ClusterClients(cluster, release, random.split());
                 SteadyLoad load = new SteadyLoad(cluster.http().subList(0, TestCluster.NODES))) {
+            cluster.found(false);
             cluster.clients(clients);
             clients.start();
             ClusterJudge judge = new ClusterJudge(clients);

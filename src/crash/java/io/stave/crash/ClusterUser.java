@@ -46,31 +46,41 @@ final class ClusterUser {
                 clients.lock(number, name),
                 clients.limiter(),
                 new Pipeline("own-" + number),
-                new ChangesErrand("{followed-" + number + "}"),
+                new ChangesErrand("{followed-" + number + "}", clients::wereRecovered),
                 repeated);
     }
 
     void run() {
         while (!clients.isClosed()) {
             try (Connections at = clients.connect(node)) {
-                while (!clients.isClosed() && step(at)) {
+                while (!clients.isClosed() && act(at)) {
                     int longest = clients.isAlone() ? LONGEST_PAUSE_MICROS : LONGEST_PAUSE_BESIDE_OTHERS;
                     LockSupport.parkNanos(1_000L * random.nextInt(longest));
-                }
-                if (!clients.isClosed()) { // what a node takes though it reaches no leader
-                    boolean unused = writePlain(at);
                 }
             } catch (IOException e) {
                 // The next node is tried.
             } catch (AssertionError | RuntimeException e) {
                 clients.complain(name + " at node " + node + ": " + e);
             }
-            node = random.nextInt(clients.nodes());
+            node = clients.anyNode(random);
             LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(10));
         }
     }
 
     /** Returns false if the node refused. */
+    private boolean act(Connections at) throws IOException {
+        clients.activity().lock();
+        try {
+            boolean goesOn = step(at);
+            if (!goesOn && !clients.isClosed()) { // what a node takes though it reaches no leader
+                boolean unused = writePlain(at);
+            }
+            return goesOn;
+        } finally {
+            clients.activity().unlock();
+        }
+    }
+
     private boolean step(Connections at) throws IOException {
         for (Errand errand : errands) {
             if (!errand.run(at, random)) {

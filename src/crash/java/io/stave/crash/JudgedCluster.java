@@ -1,30 +1,39 @@
 package io.stave.crash;
 
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.SplittableRandom;
+import java.util.concurrent.CompletionException;
 
 /** A cluster in a {@link Namespace#MACHINE} and its clients, whose answers are judged again and again. */
 final class JudgedCluster implements AutoCloseable {
 
     final TestCluster cluster;
-    private final ClusterClients clients;
+    final ClusterClients clients;
     private final ClusterJudge judge;
+    private final Path directory;
+    private boolean survived;
 
     /**
      * Starts both.
      *
+     * @param directory is made, and deleted again unless something was wrong
      * @param rules of Byteman for the nodes, as {@link Rules#options} returns them
      * @param release the class path that the nodes run
+     * @param clock by how many milliseconds that of the first node is wrong
      */
-    JudgedCluster(Path directory, List<String> rules, String release, SplittableRandom random)
+    JudgedCluster(Path directory, List<String> rules, String release, long clock, SplittableRandom random)
             throws IOException, InterruptedException {
-        List<String> options = new ArrayList<>(List.of("-Xmx128m"));
+        List<String> options = new ArrayList<>(List.of("-Xmx128m", "-XX:-UsePerfData"));
         options.addAll(rules);
-        this.cluster = new TestCluster(directory, true, options, release);
-        this.clients = new ClusterClients(cluster.http(), cluster.redis(), release, random);
+        this.directory = directory;
+        this.cluster = new TestCluster(Files.createDirectory(directory), true, options, release);
+        cluster.node(0).turnOn(Switches.CLOCK, clock);
+        cluster.found(true);
+        this.clients = new ClusterClients(cluster, release, random);
         this.judge = new ClusterJudge(clients);
         cluster.clients(clients);
         clients.start();
@@ -43,20 +52,22 @@ final class JudgedCluster implements AutoCloseable {
     boolean survives(Trial trial) throws Exception {
         try {
             cluster.awaitWrite();
+            cluster.probes.putWitness();
             trial.run();
             clients.close();
             if (judge.isContent()) {
                 judge.judge(cluster.members(), clients.all());
                 cluster.compare();
             }
-        } catch (AssertionError | IOException e) { // all was to be well again
+        } catch (AssertionError | IOException | CompletionException e) { // all was to be well again
             System.out.println(cluster.output());
             e.printStackTrace(System.out);
             System.out.println(judge.report());
             return false;
         }
         System.out.println(judge.report());
-        return judge.isContent();
+        survived = judge.isContent();
+        return survived;
     }
 
     /** Judges what was answered since the last call; returns whether nothing was wrong so far. */
@@ -69,5 +80,8 @@ final class JudgedCluster implements AutoCloseable {
     public void close() throws IOException {
         clients.close();
         cluster.close();
+        if (survived) {
+            Scratch.deleteAll(directory);
+        }
     }
 }

@@ -19,6 +19,7 @@ final class KnownErrors {
             401, Set.of("UNAUTHORIZED"), // a node that joins does not know the tokens yet
             404, Set.of("KEY_NOT_FOUND"),
             409, Set.of(UNKNOWN, CROSS_SLOT),
+            410, Set.of("CHANGES_LOST"),
             412, Set.of("PRECONDITION_FAILED"),
             422, Set.of("IDEMPOTENCY_KEY_REUSED"),
             503, Set.of("BUSY", "UNAVAILABLE", "NOT_READY"),

@@ -1,8 +1,13 @@
 package io.stave.crash;
 
+import io.stave.crash.TestCluster.Deed;
 import java.io.IOException;
+import java.util.EnumSet;
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.TimeUnit;
 
-/** What a {@link Schedule} does to a {@link TestCluster}. Each can be done at any time, and does not wait for long. */
+/** What a {@link Schedule} does to a {@link TestCluster}. Each can be done at any time. */
 enum Move {
     KILL(6) {
         @Override
@@ -32,13 +37,25 @@ enum Move {
     CUT(6) {
         @Override
         void make(TestCluster cluster, int node, int amount) throws IOException {
-            cluster.cut(node, (node + 1 + amount % (TestCluster.NODES - 1)) % TestCluster.NODES);
+            cluster.cut(node, cluster.operator.other(node, amount));
         }
     },
     ISOLATE(4) {
         @Override
         void make(TestCluster cluster, int node, int amount) throws IOException {
             cluster.isolate(node);
+        }
+    },
+    /** The node is cut off three times, for a moment. */
+    FLAP(1) {
+        @Override
+        void make(TestCluster cluster, int node, int amount) throws IOException, InterruptedException {
+            for (int i = 0; i < 3; i++) {
+                cluster.isolate(node);
+                TimeUnit.MILLISECONDS.sleep(amount % 600);
+                cluster.healNetwork();
+                TimeUnit.MILLISECONDS.sleep(amount % 299);
+            }
         }
     },
     SLOW_LINK(2) {
@@ -62,7 +79,8 @@ enum Move {
     POWER_CUT_OF_ALL(1) {
         @Override
         void make(TestCluster cluster, int node, int amount) throws IOException, InterruptedException {
-            cluster.cutPower(0, 1, 2);
+            cluster.cutPower(
+                    cluster.members().stream().mapToInt(member -> member).toArray());
         }
     },
     /** The clock of a node is ahead or behind from now on, by a little or by hours. */
@@ -72,16 +90,17 @@ enum Move {
             cluster.turnOn(node, Switches.CLOCK, amount % 2 == 0 ? amount % 2_000 - 1_000 : amount * 10L - 5_000_000);
         }
     },
-    CLOCK_STANDS(2) {
+    /** It stands still, or runs up to twice as fast as it should. */
+    CLOCK_DRIFTS(3) {
         @Override
         void make(TestCluster cluster, int node, int amount) throws IOException {
-            cluster.turnOn(node, Switches.STILL_CLOCK, 1);
+            cluster.turnOn(node, Switches.DRIFT, amount % 2 == 0 ? -1_000 : amount % 2_000 - 1_000);
         }
     },
     CLOCK_IS_RIGHT(4) {
         @Override
         void make(TestCluster cluster, int node, int amount) throws IOException {
-            cluster.node(node).turnOff(Switches.CLOCK, Switches.STILL_CLOCK);
+            cluster.node(node).turnOff(Switches.CLOCK, Switches.DRIFT);
         }
     },
     SLOW_DISK(2) {
@@ -90,7 +109,7 @@ enum Move {
             cluster.turnOn(node, Switches.SLOW_DISK, amount % 3_000);
         }
     },
-    FAILING_DISK(1) {
+    FAILING_DISK(2) {
         @Override
         void make(TestCluster cluster, int node, int amount) throws IOException {
             cluster.turnOn(node, Switches.FAILING_DISK, 1);
@@ -100,6 +119,33 @@ enum Move {
         @Override
         void make(TestCluster cluster, int node, int amount) throws IOException {
             cluster.fill(node);
+        }
+    },
+    /**
+     * Forces are left out for a moment, and then the power is cut. The node comes back when the others have gone on
+     * without it: no protocol keeps a write that all who are up have forgotten or never had.
+     */
+    LYING_DISK(1) {
+        @Override
+        void make(TestCluster cluster, int node, int amount) throws IOException, InterruptedException {
+            if (cluster.node(node).runs() && cluster.spoil(node)) {
+                cluster.node(node).isLost = true;
+                cluster.node(node).losses.incrementAndGet();
+                cluster.turnOn(node, Switches.LYING_DISK, 1);
+                TimeUnit.MILLISECONDS.sleep(amount % 3_000);
+                cluster.cutPower(node);
+            }
+        }
+    },
+    /** A bit of a value changes on the disk, and somebody reads the value. */
+    ROT(1) {
+        @Override
+        void make(TestCluster cluster, int node, int amount) throws IOException {
+            if (cluster.node(node).isMember() && cluster.spoil(node)) {
+                cluster.did(Deed.DAMAGE);
+                cluster.node(node).rot(Probes.WITNESS_VALUE);
+                boolean unused = cluster.probes.showsWitness(node);
+            }
         }
     },
     DISK_IS_WELL(4) {
@@ -120,7 +166,7 @@ enum Move {
             }
         }
     },
-    /** The disk of the node is as it was when the schedule began. */
+    /** The disk of the node is as it was when this schedule or an earlier one began. */
     OLD_COPY(2) {
         @Override
         void make(TestCluster cluster, int node, int amount) throws IOException, InterruptedException {
@@ -131,9 +177,11 @@ enum Move {
             }
         }
     },
+    /** With the release that is tested, if it ran an earlier one. */
     RESTART(3) {
         @Override
         void make(TestCluster cluster, int node, int amount) {
+            cluster.upgrade(node);
             cluster.operator.begin(() -> cluster.operator.restart(node));
         }
     },
@@ -149,7 +197,8 @@ enum Move {
     REMOVE(2) {
         @Override
         void make(TestCluster cluster, int node, int amount) {
-            if (cluster.members().size() > TestCluster.NODES) {
+            if (cluster.members().size() > TestCluster.NODES && cluster.operator.mayLeave(node)) {
+                cluster.node(node).isLeaving = true;
                 cluster.operator.begin(() -> {
                     cluster.operator.remove(node);
                     cluster.operator.retire(node);
@@ -157,10 +206,32 @@ enum Move {
             }
         }
     },
+    REPLACE(1) {
+        @Override
+        void make(TestCluster cluster, int node, int amount) {
+            int spare = cluster.operator.spare();
+            if (spare >= 0 && cluster.operator.mayLeave(node)) {
+                cluster.node(node).isLeaving = true;
+                cluster.operator.begin(() -> cluster.operator.replace(node, spare));
+            }
+        }
+    },
     DIVIDE(1) {
         @Override
         void make(TestCluster cluster, int node, int amount) {
-            cluster.operator.begin(cluster.operator::divide);
+            cluster.operator.begin(() -> cluster.operator.divideFurther(1 + amount % 3));
+        }
+    },
+    MAKE_TOKEN(2) {
+        @Override
+        void make(TestCluster cluster, int node, int amount) {
+            cluster.tokens.make(node);
+        }
+    },
+    DELETE_TOKEN(2) {
+        @Override
+        void make(TestCluster cluster, int node, int amount) {
+            cluster.tokens.delete(node, amount);
         }
     },
     BACKUP(2) {
@@ -174,9 +245,43 @@ enum Move {
         void make(TestCluster cluster, int node, int amount) {
             cluster.loseAnswers();
         }
+    },
+    /** All is healed but one node, which stays away: the others have to do without it. */
+    GO_ON_WITHOUT(0) {
+        @Override
+        void make(TestCluster cluster, int node, int amount) throws IOException, InterruptedException {
+            int away = cluster.spoilt() == TestCluster.NOBODY ? node : cluster.spoilt();
+            cluster.healAllBut(away);
+            cluster.node(away).isLost = true;
+            List.of(KILL, PAUSE, ISOLATE).get(amount % 3).make(cluster, away, amount);
+            cluster.probes.awaitService(other -> other == away);
+            cluster.probes.awaitDelivery(other -> other == away);
+        }
+    },
+    /** All is healed, and a link of the leader is cut, in one direction or both: all nodes have to do without it. */
+    GO_AROUND(0) {
+        @Override
+        void make(TestCluster cluster, int node, int amount) throws IOException, InterruptedException {
+            if (cluster.spoilt() != TestCluster.NOBODY) {
+                GO_ON_WITHOUT.make(cluster, node, amount);
+            }
+            cluster.heal(cluster.probes::allShowWitness);
+            int leader = cluster.leader();
+            int other = cluster.operator.other(leader, amount);
+            if (amount % 3 != 0) {
+                cluster.cut(leader, other);
+            }
+            if (amount % 3 != 1) {
+                cluster.cut(other, leader);
+            }
+            cluster.probes.awaitService(any -> false);
+        }
     };
 
-    /** How often it is drawn, beside the others. */
+    /** Each schedule has these, so that something goes on. */
+    static final Set<Move> CURES = EnumSet.of(START, RESUME, HEAL_NETWORK, CLOCK_IS_RIGHT, DISK_IS_WELL);
+
+    /** How often it is drawn, beside the others; 0 for those with which a schedule ends. */
     final int weight;
 
     Move(int weight) {

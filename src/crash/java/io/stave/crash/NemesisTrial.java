@@ -1,8 +1,8 @@
 package io.stave.crash;
 
-import io.stave.crash.Schedule.Entry;
-import java.io.IOException;
+import io.stave.crash.TestCluster.Deed;
 import java.nio.file.Path;
+import java.util.EnumMap;
 import java.util.List;
 import java.util.Map;
 import java.util.SplittableRandom;
@@ -19,10 +19,17 @@ public final class NemesisTrial {
 
     private static final int LENGTH = 30;
 
+    /** Then another one is founded: shards and upgrades cannot be undone. */
+    private static final int SCHEDULES_OF_A_CLUSTER = 8;
+
+    private static final int WORST_CLOCK_MILLIS = 10_000_000;
+
     private final Map<String, String> settings;
+    private final Map<Deed, Integer> deeds = new EnumMap<>(Deed.class);
     private Schedule last = new Schedule(List.of());
     private int schedules;
-    private int moves;
+    private long writes;
+    private long reads;
 
     private NemesisTrial(String[] arguments) {
         this.settings = Trials.settings(arguments);
@@ -51,40 +58,29 @@ public final class NemesisTrial {
         String given = settings.get("schedule");
         int most = given != null ? 1 : Integer.parseInt(settings.getOrDefault("schedules", "1000000"));
         List<String> rules = Rules.options(Rules.CLUSTER, "fault", 1, directory);
-        try (JudgedCluster judged = new JudgedCluster(directory, rules, release, random.split())) {
-            boolean survived = judged.survives(() -> {
-                do {
-                    last = given != null ? Schedule.parse(given) : Schedule.random(random.split(), LENGTH);
-                    play(judged.cluster, last);
-                } while (judged.judge() && schedules < most && System.nanoTime() < end);
-            });
-            System.out.println(schedules + " schedules with " + moves + " moves: " + judged.cluster.deeds());
-            if (!survived) {
-                System.out.println(FOUND + last);
-                return ClusterTrial.CONVICTED;
+        boolean survived;
+        do {
+            long clock = random.nextBoolean() ? 0 : random.nextInt(-WORST_CLOCK_MILLIS, WORST_CLOCK_MILLIS);
+            int enough = Math.min(most, schedules + SCHEDULES_OF_A_CLUSTER);
+            Path place = directory.resolve("cluster-" + schedules);
+            try (JudgedCluster judged = new JudgedCluster(place, rules, release, clock, random.split())) {
+                survived = judged.survives(() -> {
+                    do {
+                        last = given != null ? Schedule.parse(given) : Schedule.random(random.split(), LENGTH);
+                        System.out.println(last);
+                        last.play(judged.cluster);
+                        schedules++;
+                    } while (judged.judge() && schedules < enough && System.nanoTime() < end);
+                });
+                judged.cluster.deeds().forEach((deed, times) -> deeds.merge(deed, times, Integer::sum));
+                writes += judged.clients.writes.get();
+                reads += judged.clients.reads.get();
             }
-            return 0;
+        } while (survived && schedules < most && System.nanoTime() < end);
+        System.out.println("In all " + schedules + " schedules, " + writes + " writes, " + reads + " reads: " + deeds);
+        if (!survived) {
+            System.out.println(FOUND + last);
         }
-    }
-
-    private void play(TestCluster cluster, Schedule schedule) throws IOException, InterruptedException {
-        System.out.println(schedule);
-        if (schedule.has(Move.OLD_COPY)) {
-            int node = schedule.entries().stream()
-                    .filter(entry -> entry.move() == Move.OLD_COPY)
-                    .mapToInt(Entry::node)
-                    .max()
-                    .orElseThrow();
-            if (cluster.members().contains(node)) {
-                cluster.copy(node);
-            }
-        }
-        schedule.play(cluster);
-        long start = System.nanoTime();
-        cluster.heal();
-        cluster.awaitWrite();
-        schedules++;
-        moves += schedule.entries().size();
-        System.out.println("  all well after " + (System.nanoTime() - start) / 1_000_000 + " ms");
+        return survived ? 0 : ClusterTrial.CONVICTED;
     }
 }

@@ -1,24 +1,27 @@
 package io.stave.crash;
 
+import static io.stave.crash.TestCluster.NOBODY;
 import static java.util.stream.Collectors.counting;
 import static java.util.stream.Collectors.groupingBy;
 
 import io.stave.crash.Procedure.Run;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Collections;
+import java.util.Comparator;
+import java.util.Deque;
 import java.util.EnumMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Set;
 import java.util.SplittableRandom;
 import java.util.concurrent.TimeUnit;
 
 /**
  * Changes a cluster while clients use it, and has something go wrong at each step of each {@link Procedure}: the node
- * that comes to the step is held there, and it or another one is killed, paused or cut off. Runs in a
+ * that comes to the step is held there, and it or another one is killed, paused, cut off or lost. Runs in a
  * {@link Namespace#MACHINE}.
  */
 public final class ProcedureTrial {
@@ -27,7 +30,9 @@ public final class ProcedureTrial {
     private enum Damage {
         KILL,
         PAUSE,
-        CUT
+        CUT,
+        /** It never starts again; a new node gets its address. */
+        LOSS
     }
 
     /** To which node. */
@@ -40,32 +45,60 @@ public final class ProcedureTrial {
         ANOTHER
     }
 
-    private record Case(Procedure procedure, String step, Victim victim, Damage damage) {
+    /** One of all that is to be tried; the step was seen so many times at one node. */
+    private record Case(Procedure procedure, String step, long times, Victim victim, Damage damage) {
         String place() {
             return procedure + " " + step;
         }
+
+        /** A founder is alone, and nothing survives the loss of the last node. */
+        boolean makesSense() {
+            return switch (procedure) {
+                case FOUND -> victim == Victim.HELD && damage == Damage.KILL;
+                case RECOVER -> damage != Damage.LOSS;
+                default -> true;
+            };
+        }
     }
 
-    private static final int TIMES = 3;
-    private static final int MOST_WRITES = 100;
+    /** What has come of the cases of a procedure. */
+    private static final class Tally {
+        private int steps;
+        private int cases;
+        private int tried;
+        private int missed;
+        private long longestNanos;
+    }
+
+    private static final int MOST_TIMES = 3;
+    private static final int MOST_WRITES = 30;
+    private static final int LONGEST_ABSENCE_MILLIS = 6_000;
 
     /** Ten seconds are promised to users, but all nodes and clients share this machine. */
     private static final long LONGEST_NANOS = TimeUnit.SECONDS.toNanos(30);
 
     private final Map<String, String> settings;
     private final SplittableRandom random;
-    private final Map<Procedure, Integer> tried = new EnumMap<>(Procedure.class);
-    private final Map<Procedure, Integer> missed = new EnumMap<>(Procedure.class);
-    private long longest;
+    private final long end;
+
+    /** Those whose steps are not known yet. */
+    private final Deque<Procedure> unknown = new ArrayDeque<>();
+
+    private final List<Case> cases = new ArrayList<>();
+    private final Map<Procedure, Tally> tallies = new EnumMap<>(Procedure.class);
 
     private ProcedureTrial(String[] arguments) {
         this.settings = Trials.settings(arguments);
         this.random = new SplittableRandom(Long.parseLong(settings.get("seed")));
+        this.end = System.nanoTime() + TimeUnit.MINUTES.toNanos(Long.parseLong(settings.get("minutes")));
+        Arrays.stream(settings.get("procedures").split(","))
+                .map(Procedure::valueOf)
+                .forEach(unknown::add);
     }
 
     /**
-     * Arguments, each as {@code name=value}: {@code directory}, {@code seed}, {@code minutes}, or {@code cases} if less
-     * are to be tried, and {@code procedures} by their names.
+     * Arguments, each as {@code name=value}: {@code directory}, {@code seed}, {@code minutes}, {@code procedures} by
+     * their names, and with what a cluster begins: so many {@code shards}, and the class path {@code release}.
      */
     public static void main(String[] arguments) {
         int exit = 1;
@@ -79,140 +112,173 @@ public final class ProcedureTrial {
 
     private int run() throws Exception {
         Path directory = Path.of(settings.get("directory"));
-        String names = settings.get("procedures");
-        List<Procedure> procedures = names == null
-                ? List.of(Procedure.values())
-                : Arrays.stream(names.split(",")).map(Procedure::valueOf).toList();
-        long end =
-                System.nanoTime() + TimeUnit.MINUTES.toNanos(Long.parseLong(settings.getOrDefault("minutes", "1000")));
-        int most = Integer.parseInt(settings.getOrDefault("cases", String.valueOf(Integer.MAX_VALUE)));
         List<String> rules = Rules.options(Rules.STEPS, "step", 1, directory);
-        String release = System.getProperty("java.class.path");
-        try (JudgedCluster judged = new JudgedCluster(directory, rules, release, random.split())) {
-            boolean survived = judged.survives(() -> {
-                List<Case> cases = cases(judged.cluster, procedures);
-                int count = cases.size();
-                Case next = next(judged.cluster, cases);
-                for (int i = 0; next != null && i < most && System.nanoTime() < end; i++) {
-                    attempt(judged.cluster, next);
-                    next = judged.judge() ? next(judged.cluster, cases) : null;
+        String release = settings.getOrDefault("release", System.getProperty("java.class.path"));
+        boolean survived;
+        do {
+            try (JudgedCluster judged =
+                    new JudgedCluster(directory.resolve("cluster"), rules, release, 0, random.split())) {
+                judged.clients.slowDown();
+                survived = judged.survives(() -> useUp(judged));
+            }
+        } while (survived && isUnfinished());
+        System.out.println("| Procedure | Steps | Cases | Tried | Step did not come | Longest wait |");
+        tallies.forEach((procedure, tally) -> System.out.printf(
+                "| %s | %d | %d | %d | %d | %.1f s |%n",
+                procedure, tally.steps, tally.cases, tally.tried, tally.missed, tally.longestNanos / 1e9));
+        return survived ? 0 : ClusterTrial.CONVICTED;
+    }
+
+    private boolean isUnfinished() {
+        return !(unknown.isEmpty() && cases.isEmpty()) && System.nanoTime() < end;
+    }
+
+    /** Goes on until something is wrong, or until the next procedure takes a new cluster. */
+    private void useUp(JudgedCluster judged) throws Exception {
+        TestCluster cluster = judged.cluster;
+        int shards = Integer.parseInt(settings.getOrDefault("shards", "1"));
+        if (shards > 1) {
+            cluster.operator.divide(shards);
+        }
+        for (boolean isNew = true; isUnfinished() && judged.judge(); isNew = false) {
+            Case next = unknown.isEmpty() ? next(cluster) : null;
+            Procedure procedure = next == null ? unknown.getFirst() : next.procedure;
+            if (!procedure.isPossible(cluster)) {
+                if (isNew) {
+                    throw new IllegalArgumentException(procedure + " cannot be done with such a cluster");
                 }
-                System.out.println(count + " cases, of which " + cases.size() + " are left. Tried: " + tried
-                        + "; never came to the step again: " + missed + "; at most " + longest / 1_000_000
-                        + " ms without an acknowledged write");
-            });
-            return survived ? 0 : ClusterTrial.CONVICTED;
+                return;
+            }
+            while (cluster.members().size() != procedure.nodes()) {
+                Procedure means = cluster.members().size() < procedure.nodes() ? Procedure.JOIN : Procedure.REMOVE;
+                means.begin(cluster, random).finish(cluster);
+            }
+            if (next == null) {
+                learn(cluster, unknown.removeFirst());
+            } else {
+                cases.remove(next);
+                attempt(cluster, next);
+            }
+            cluster.heal();
+            cluster.probes.awaitService(node -> false);
         }
     }
 
-    /** Does each procedure undisturbed to learn its steps, and combines them with all that may go wrong. */
-    private List<Case> cases(TestCluster cluster, List<Procedure> procedures) throws Exception {
-        List<Case> cases = new ArrayList<>();
-        List<Procedure> left = new ArrayList<>(procedures);
-        while (!left.isEmpty()) {
-            Procedure procedure = possible(cluster, left);
-            left.remove(procedure);
+    /** Does a procedure undisturbed to learn its steps, and combines them with all that may go wrong. */
+    private void learn(TestCluster cluster, Procedure procedure) throws Exception {
+        Map<String, Long> steps;
+        int times = 0;
+        do { // On a busy machine a node that starts may take the others for down, and ask for a restart later.
+            if (times++ == MOST_TIMES) {
+                throw new AssertionError("a node has to be helped, though nothing disturbs " + procedure);
+            }
+            cluster.heal();
+            Run run = procedure.begin(cluster, random);
             cluster.steps.begin();
-            procedure.begin(cluster, random).finish(cluster);
-            cluster.awaitMembers();
-            cluster.awaitWrite();
-            Set<String> steps = cluster.steps.end();
-            System.out.println(procedure + ": " + steps.size() + " steps: " + String.join(", ", steps));
-            for (String step : steps) {
-                for (Victim victim : Victim.values()) {
-                    for (Damage damage : Damage.values()) {
-                        cases.add(new Case(procedure, step, victim, damage));
-                    }
+            run.finish(cluster);
+            steps = cluster.steps.end();
+        } while (cluster.wasHelped());
+        System.out.println(procedure + ": " + steps);
+        int before = cases.size();
+        steps.forEach((step, seen) -> {
+            for (Victim victim : Victim.values()) {
+                for (Damage damage : Damage.values()) {
+                    cases.add(new Case(procedure, step, seen, victim, damage));
                 }
             }
-        }
-        return cases;
+        });
+        cases.removeIf(one -> !one.makesSense());
+        Tally tally = tallies.computeIfAbsent(procedure, unused -> new Tally());
+        tally.steps = steps.size();
+        tally.cases = cases.size() - before;
     }
 
-    /** One that can be done now; if there is none, another one makes it possible. */
-    private static Procedure possible(TestCluster cluster, List<Procedure> wanted) throws Exception {
-        for (Procedure procedure : wanted) {
-            if (procedure.isPossible(cluster)) {
-                return procedure;
-            }
-        }
-        throw new AssertionError("none of " + wanted + " is possible");
-    }
-
-    /** Takes one of those out that are possible now, of a step that was tried least; null if none is. */
-    private Case next(TestCluster cluster, List<Case> cases) throws IOException {
-        Map<Procedure, Boolean> possible = new EnumMap<>(Procedure.class);
-        for (Procedure procedure : Procedure.values()) {
-            possible.put(procedure, procedure.isPossible(cluster));
-        }
-        List<Case> now =
-                cases.stream().filter(one -> possible.get(one.procedure)).toList();
-        if (now.isEmpty()) {
-            return null;
-        }
-        Map<String, Long> left = now.stream().collect(groupingBy(Case::place, counting()));
-        long most = Collections.max(left.values());
-        List<Case> untried =
-                now.stream().filter(one -> left.get(one.place()) == most).toList();
-        Case chosen = untried.get(random.nextInt(untried.size()));
-        cases.remove(chosen);
-        return chosen;
+    /** One of a step that was tried least, so that a run that ends early has been everywhere. */
+    private Case next(TestCluster cluster) {
+        Map<String, Long> left = cases.stream().collect(groupingBy(Case::place, counting()));
+        Comparator<Case> order = Comparator.comparingLong((Case one) -> {
+                    Tally tally = tallies.get(one.procedure);
+                    return tally.cases / tally.steps - left.get(one.place());
+                })
+                .thenComparing(one -> one.procedure.nodes() != cluster.members().size());
+        Case first = Collections.min(cases, order);
+        List<Case> equal =
+                cases.stream().filter(one -> order.compare(one, first) == 0).toList();
+        return equal.get(random.nextInt(equal.size()));
     }
 
     private void attempt(TestCluster cluster, Case now) throws Exception {
         cluster.awaitWrites(random.nextInt(MOST_WRITES)); // that there is something to lose
-        int leader = cluster.leader();
-        System.out.printf("%-8s %-40s %-8s %-6s", now.procedure, now.step, now.victim, now.damage);
-        System.out.flush();
         Run run = now.procedure.begin(cluster, random);
-        cluster.steps.hold(now.step, 1 + random.nextInt(TIMES));
+        int leader = cluster.leaderNow(cluster.operator.anyMember(random));
+        System.out.printf(
+                "%tT %-8s %-32s %-8s %-6s",
+                System.currentTimeMillis(), now.procedure, now.step, now.victim, now.damage);
+        System.out.flush();
+        cluster.steps.hold(now.step, 1 + random.nextInt((int) Math.min(MOST_TIMES, now.times)));
         cluster.operator.begin(run.action());
         int held = cluster.steps.held();
-        while (held < 0 && !cluster.operator.isIdle()) {
+        while (held == NOBODY && !cluster.operator.isIdle()) {
             TimeUnit.MILLISECONDS.sleep(2);
             held = cluster.steps.held();
         }
-        if (held < 0) {
-            missed.merge(now.procedure, 1, Integer::sum);
-            System.out.println(" was not reached");
+        Tally tally = tallies.get(now.procedure);
+        if (held == NOBODY) {
+            tally.missed++;
+            System.out.print(" did not come");
         } else {
-            tried.merge(now.procedure, 1, Integer::sum);
+            tally.tried++;
             int victim =
                     switch (now.victim) {
                         case HELD -> held;
                         case LEADER -> leader;
                         case SUBJECT -> run.subject();
-                        case ANOTHER -> cluster.operator.anyMember(random);
+                        case ANOTHER -> cluster.operator.other(held, random.nextInt(Integer.MAX_VALUE));
                     };
-            strike(cluster, now.damage, victim);
-            cluster.steps.release();
-            long struck = System.nanoTime();
-            if (now.procedure.writesGoOn) {
-                cluster.awaitWrite();
-                long gap = System.nanoTime() - struck;
-                longest = Math.max(longest, gap);
-                System.out.printf(" node %d at node %d, write after %5d ms", held, victim, gap / 1_000_000);
-                if (gap > LONGEST_NANOS) {
-                    throw new AssertionError("no write was acknowledged for " + gap / 1_000_000 + " ms");
-                }
-                if (random.nextBoolean()) {
-                    cluster.awaitWrites(MOST_WRITES); // without the victim
-                }
-            }
+            System.out.printf(" node %d at node %d", held, victim);
+            tally.longestNanos = Math.max(tally.longestNanos, interrupt(cluster, now, run, victim));
         }
         cluster.steps.release();
         cluster.repair();
         cluster.operator.finish();
-        cluster.heal();
-        cluster.awaitWrite();
         System.out.println();
     }
 
-    private static void strike(TestCluster cluster, Damage damage, int victim) throws Exception {
-        switch (damage) {
-            case KILL -> cluster.kill(victim);
+    /** Returns how long it took until all others served clients again; 0 if they were no majority. */
+    private long interrupt(TestCluster cluster, Case now, Run run, int victim)
+            throws IOException, InterruptedException {
+        boolean isNewcomer = victim == run.subject() && now.procedure == Procedure.REPLACE;
+        boolean hasMajority =
+                now.procedure != Procedure.RECOVER && (run.absent() == NOBODY || run.absent() == victim || isNewcomer);
+        TestNode node = cluster.node(victim);
+        boolean wasLost = node.isLost;
+        cluster.disturb();
+        node.isLost = true;
+        switch (now.damage) {
+            case KILL, LOSS -> cluster.kill(victim);
             case PAUSE -> cluster.pause(victim);
             case CUT -> cluster.isolate(victim);
         }
+        cluster.steps.release();
+        long start = System.nanoTime();
+        long waited = 0;
+        if (hasMajority) {
+            cluster.probes.awaitService(other -> other == victim || other == run.subject() || other == run.absent());
+            waited = System.nanoTime() - start;
+            System.out.printf(", served after %5d ms", waited / 1_000_000);
+            if (waited > LONGEST_NANOS) {
+                throw new AssertionError("some node did not serve for " + waited / 1_000_000 + " ms");
+            }
+        }
+        if (!hasMajority || random.nextBoolean()) {
+            TimeUnit.MILLISECONDS.sleep(random.nextInt(LONGEST_ABSENCE_MILLIS)); // for timeouts to strike
+        }
+        boolean isLoss = now.damage == Damage.LOSS && hasMajority;
+        if (isLoss && cluster.spoil(victim)) {
+            cluster.wipe(victim);
+        }
+        node.isLost = (wasLost || isLoss && node.isLeaving) && cluster.members().contains(victim);
+        cluster.calm();
+        return waited;
     }
 }

@@ -3,6 +3,7 @@ package io.stave.crash;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.Collections;
 import java.util.List;
 import java.util.SplittableRandom;
 import java.util.concurrent.TimeUnit;
@@ -17,6 +18,9 @@ record Schedule(List<Entry> entries) {
     /** In the place of a node: the one that leads then. */
     private static final int LEADER = -1;
 
+    /** Members are counted round and round up to this, which three, four and five divide. */
+    private static final int PLACES = 60;
+
     private static final int LONGEST_PAUSE = 1_200;
     private static final int MOST_AMOUNT = 1_000_000;
     private static final String END = "; ";
@@ -28,6 +32,18 @@ record Schedule(List<Entry> entries) {
      * @param amount what it means depends on the move
      */
     record Entry(int pause, Move move, int node, int amount) {
+
+        private static Entry random(SplittableRandom random, Move move) {
+            int pause = random.nextInt(3) == 0 ? 0 : random.nextInt(LONGEST_PAUSE); // often several at once
+            int node = random.nextInt(4) == 0 ? LEADER : random.nextInt(PLACES);
+            return new Entry(pause, move, node, random.nextInt(MOST_AMOUNT));
+        }
+
+        /** The node that it is about now. */
+        int node(TestCluster cluster) {
+            int member = cluster.operator.other(TestCluster.NOBODY, node == LEADER ? amount : node);
+            return node == LEADER ? cluster.leaderNow(member) : member;
+        }
 
         private static Entry parse(String text) {
             String[] words = text.strip().split(" ");
@@ -44,27 +60,25 @@ record Schedule(List<Entry> entries) {
         }
     }
 
+    /**
+     * Draws from a part of the moves, which is another one each time: among all of them, kills would wipe out whatever
+     * the rare ones have built up.
+     */
     static Schedule random(SplittableRandom random, int length) {
-        List<Entry> entries = new ArrayList<>();
-        for (int i = 0; i < length; i++) {
-            // Often several at once.
-            int pause = random.nextInt(3) == 0 ? 0 : random.nextInt(LONGEST_PAUSE);
-            int node = random.nextInt(LEADER, TestCluster.NODES);
-            entries.add(new Entry(pause, any(random), node, random.nextInt(MOST_AMOUNT)));
-        }
-        return new Schedule(entries);
-    }
-
-    private static Move any(SplittableRandom random) {
-        int number = random.nextInt(
-                Arrays.stream(Move.values()).mapToInt(move -> move.weight).sum());
+        List<Move> moves = new ArrayList<>();
         for (Move move : Move.values()) {
-            number -= move.weight;
-            if (number < 0) {
-                return move;
+            if (Move.CURES.contains(move)) {
+                moves.addAll(Collections.nCopies(move.weight / 2, move));
+            } else if (random.nextBoolean()) {
+                moves.addAll(Collections.nCopies(move.weight, move));
             }
         }
-        throw new IllegalStateException();
+        List<Entry> entries = new ArrayList<>();
+        for (int i = 0; i < length; i++) {
+            entries.add(Entry.random(random, moves.get(random.nextInt(moves.size()))));
+        }
+        entries.add(Entry.random(random, random.nextInt(4) == 0 ? Move.GO_AROUND : Move.GO_ON_WITHOUT));
+        return new Schedule(entries);
     }
 
     static Schedule parse(String text) {
@@ -92,17 +106,25 @@ record Schedule(List<Entry> entries) {
         return new Schedule(left);
     }
 
-    boolean has(Move move) {
-        return entries.stream().anyMatch(entry -> entry.move == move);
-    }
-
+    /** Makes the moves, and waits until all is well again. */
     void play(TestCluster cluster) throws IOException, InterruptedException {
+        for (Entry entry : entries) {
+            if (entry.move == Move.OLD_COPY) {
+                cluster.copy(entry.node(cluster));
+                break;
+            }
+        }
         cluster.disturb();
         for (Entry entry : entries) {
             TimeUnit.MILLISECONDS.sleep(entry.pause);
-            int node = entry.node == LEADER ? cluster.leaderNow(entry.amount % TestCluster.NODES) : entry.node;
+            int node = entry.node(cluster);
+            System.out.printf("  %tT %s %d%n", System.currentTimeMillis(), entry.move, node); // beside the nodes' logs
             entry.move.make(cluster, node, entry.amount);
         }
+        System.out.printf("  %tT all is healed%n", System.currentTimeMillis());
+        cluster.heal(cluster.probes::allShowWitness);
+        cluster.probes.awaitService(node -> false);
+        cluster.tokens.judge();
     }
 
     /** As {@link #parse} reads it. */

@@ -149,6 +149,9 @@ final class ServerConnection implements AutoCloseable {
     /** What the server said last when it refused something. */
     private String refusal = "";
 
+    /** Goes with each request over HTTP; empty if none is needed. */
+    private String token = "";
+
     private final InetSocketAddress server;
     private final boolean http;
     private final Socket socket;
@@ -172,6 +175,23 @@ final class ServerConnection implements AutoCloseable {
             socket.close();
             throw e;
         }
+    }
+
+    /** Shows a token from now on, unless it is empty. The connection is closed if the server does not take it. */
+    ServerConnection logIn(String secret) throws IOException {
+        boolean isIn = false;
+        try {
+            token = http ? secret : "";
+            isIn = http || secret.isEmpty() || call("AUTH " + secret).isDone();
+        } finally {
+            if (!isIn) {
+                close();
+            }
+        }
+        if (!isIn) {
+            throw new IOException("refused: " + refusal);
+        }
+        return this;
     }
 
     void listener(Listener next) {
@@ -256,9 +276,12 @@ final class ServerConnection implements AutoCloseable {
     }
 
     private void send(Request request, long length) throws IOException {
-        long left = length;
+        String head = token.isEmpty()
+                ? request.before
+                : request.before.replaceFirst("\r\n", "\r\nAuthorization: Bearer " + token + "\r\n");
+        long left = length + head.length() - request.before.length();
         for (byte[] part :
-                new byte[][] {request.before.getBytes(ISO_8859_1), request.value, request.after.getBytes(ISO_8859_1)}) {
+                new byte[][] {head.getBytes(ISO_8859_1), request.value, request.after.getBytes(ISO_8859_1)}) {
             int now = (int) Math.min(left, part.length);
             socket.getOutputStream().write(part, 0, now);
             left -= now;
@@ -271,6 +294,7 @@ final class ServerConnection implements AutoCloseable {
             if (random.nextBoolean()) {
                 other.socket.setSoLinger(true, 0);
             }
+            other.token = token;
             other.send(request, length);
         } catch (IOException e) {
             // The server was killed, which the next request meets too.

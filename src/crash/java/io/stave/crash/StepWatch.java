@@ -4,8 +4,9 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
-import java.util.Set;
-import java.util.TreeSet;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 
 /** Learns from the nodes of a cluster which {@link Steps} they take, and holds one of them before a step. */
@@ -24,12 +25,14 @@ final class StepWatch {
         }
     }
 
-    /** Ends that, and returns the steps of all nodes. */
-    Set<String> end() throws IOException {
-        Set<String> steps = new TreeSet<>();
+    /** Ends that, and returns the steps of all nodes, and how often the one has taken each that did so most. */
+    Map<String, Long> end() throws IOException {
+        Map<String, Long> steps = new TreeMap<>();
         for (TestNode node : nodes) {
             Path file = node.switches().resolve(Steps.NOTED);
-            steps.addAll(Files.readAllLines(file));
+            Files.readAllLines(file).stream()
+                    .collect(Collectors.groupingBy(step -> step, Collectors.counting()))
+                    .forEach((step, times) -> steps.merge(step, times, Math::max));
             Files.delete(file);
         }
         return steps;

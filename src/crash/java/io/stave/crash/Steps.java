@@ -26,7 +26,8 @@ public final class Steps {
     private static final Path DIRECTORY = Path.of(System.getProperty("stave.crash.switches", "no-switches"));
 
     /** Requests that nodes send all the time, whatever happens. */
-    private static final Set<String> USUAL = Set.of("state", "members", "shards", "is-member", "hand-offs", "find");
+    private static final Set<String> USUAL =
+            Set.of("state", "members", "shards", "is-member", "hand-offs", "keep-hand-off", "find");
 
     /** How often the step has come before which this node is to be held. Guarded by the class. */
     private static int met;

@@ -5,6 +5,9 @@ import io.stave.cluster.Founding;
 import io.stave.cluster.node.NodeDirectory;
 import io.stave.replica.Replica;
 import io.stave.server.Main;
+import io.stave.server.common.Access;
+import io.stave.server.common.Grant;
+import io.stave.server.common.Grant.Right;
 import io.stave.service.ServiceException;
 import java.io.IOException;
 import java.net.InetSocketAddress;
@@ -13,13 +16,13 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.EnumMap;
 import java.util.List;
 import java.util.Map;
 import java.util.SortedSet;
 import java.util.SplittableRandom;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.concurrent.ConcurrentSkipListSet;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
@@ -57,7 +60,7 @@ final class TestCluster implements AutoCloseable {
     private static final long VOLUME_BYTES = 1L << 30;
 
     /** By then all nodes have heard of each other how far they are. */
-    private static final int WRITES_AFTER_COPY = 500;
+    private static final int WRITES_AFTER_COPY = 200;
 
     /** What was done to nodes, for the report. */
     enum Deed {
@@ -75,7 +78,8 @@ final class TestCluster implements AutoCloseable {
         FULL_DISK,
         SWITCH,
         DIVIDE,
-        UPGRADE
+        UPGRADE,
+        TOKEN
     }
 
     private final TestNetwork network;
@@ -87,16 +91,23 @@ final class TestCluster implements AutoCloseable {
     private final SortedSet<Integer> members = new ConcurrentSkipListSet<>(List.of(0, 1, 2));
 
     /** The one that has lost something, or {@link #NOBODY}. */
-    private int spoilt = NOBODY;
+    private volatile int spoilt = NOBODY;
+
+    private volatile boolean wasHelped;
+
+    /** Allows everything; empty if none is needed. */
+    private String token = "";
 
     private volatile long calmSince = System.nanoTime();
 
     final StepWatch steps = new StepWatch(nodes);
     final ClusterOperator operator = new ClusterOperator(this);
-    private final Map<Deed, Integer> deeds = new EnumMap<>(Deed.class);
+    final Probes probes = new Probes(this);
+    final Tokens tokens = new Tokens(this);
+    private final Map<Deed, Integer> deeds = new ConcurrentSkipListMap<>();
 
     /**
-     * Founds a cluster and starts it.
+     * Makes the machines.
      *
      * @param isolated whether this process runs in a {@link Namespace#MACHINE}
      * @param options of the JVMs of the nodes
@@ -112,12 +123,26 @@ final class TestCluster implements AutoCloseable {
             Volume volume = isolated ? Volume.formatUnsafe("ext4", directory, VOLUME_BYTES) : null;
             nodes.add(new TestNode(directory, volume, release));
         }
+    }
+
+    /**
+     * Founds the cluster and starts it.
+     *
+     * @param guarded whether clients need a {@link #token}
+     */
+    void found(boolean guarded) throws IOException, InterruptedException {
         Path first = Files.createDirectories(nodes.get(0).data());
         String unused = Founding.found(first, name(0));
+        if (guarded) {
+            token = new Access(first).create(new Grant("clients", Right.ADMIN, null));
+        }
         start(0);
         nodes.get(0).process.await(READY);
-        heal();
-        awaitMembers();
+        awaitWhole(() -> true);
+    }
+
+    String token() {
+        return token;
     }
 
     /** Waits until all nodes are members, and say that they may be asked. */
@@ -148,7 +173,8 @@ final class TestCluster implements AutoCloseable {
     }
 
     private String ask(int node, String method, String path, String header) {
-        try (ServerConnection connection = new ServerConnection(http().get(node), true, 5_000)) {
+        try (ServerConnection connection =
+                new ServerConnection(http().get(node), true, 5_000).logIn(path.equals("/readyz") ? "" : token)) {
             byte[] said = connection
                     .call(new ServerConnection.Request(method + " " + path + " HTTP/1.1\r\nHost: localhost\r\n" + header
                             + "Content-Length: 0\r\n\r\n"))
@@ -173,7 +199,7 @@ final class TestCluster implements AutoCloseable {
         }
     }
 
-    private void await(BooleanSupplier condition) throws InterruptedException {
+    void await(BooleanSupplier condition) throws InterruptedException {
         long deadline = System.nanoTime() + PATIENCE.toNanos();
         while (!condition.getAsBoolean()) {
             if (System.nanoTime() > deadline) {
@@ -183,9 +209,14 @@ final class TestCluster implements AutoCloseable {
         }
     }
 
-    /** Says that anything may go wrong until {@link #heal}, so that nothing has to come about meanwhile. */
+    /** Says that anything may go wrong until {@link #calm}, so that nothing has to come about meanwhile. */
     void disturb() {
         calmSince = Long.MAX_VALUE;
+    }
+
+    /** Says that nothing more goes wrong. */
+    void calm() {
+        calmSince = System.nanoTime();
     }
 
     /** Whether something that began at a time of {@link System#nanoTime} should be done by now. */
@@ -258,13 +289,13 @@ final class TestCluster implements AutoCloseable {
     /** Has a node run from now on, and clients speak to it. */
     void add(int node) {
         members.add(node);
-        clients.nodes(members.last() + 1);
+        clients.nodes(members);
     }
 
     /** Has a node run no more. */
     void forget(int node) {
         members.remove(node);
-        clients.nodes(members.last() + 1);
+        clients.nodes(members);
     }
 
     /** The node that says now that it leads, or another one. */
@@ -316,13 +347,20 @@ final class TestCluster implements AutoCloseable {
 
     /** Has a node run the release that is tested, from its next start on. */
     void upgrade(int which) {
-        did(Deed.UPGRADE, which).classPath = System.getProperty("java.class.path");
+        if (isOld(which)) {
+            did(Deed.UPGRADE, which).classPath = System.getProperty("java.class.path");
+        }
+    }
+
+    /** Whether a node runs an earlier release. The class with a seeded bug only stands before the tested one. */
+    boolean isOld(int which) {
+        return !nodes.get(which).classPath.endsWith(System.getProperty("java.class.path"));
     }
 
     /** Starts a node that does not run, if it can be. */
     void startAgain(int which) {
         try {
-            if (members.contains(which) && !nodes.get(which).isAlive()) {
+            if (members.contains(which) && !nodes.get(which).isLost) {
                 start(which);
             }
         } catch (IOException | ServiceException e) {
@@ -335,11 +373,31 @@ final class TestCluster implements AutoCloseable {
      * the nodes have forgotten is gone.
      */
     boolean spoil(int which) {
+        if (nodes.get(which).isLeaving) {
+            return false;
+        }
         if (spoilt == NOBODY) {
             spoilt = which;
         }
         clients.plain().loseHandedOff();
         return spoilt == which;
+    }
+
+    /** The node that has lost something since all were well, or {@link #NOBODY}. */
+    int spoilt() {
+        return spoilt;
+    }
+
+    /** Has all nodes but one be lost, at a moment when that one has all that clients were told. */
+    void loseAllBut(int survivor) throws IOException, InterruptedException {
+        clients.loseMajority(() -> {
+            probes.awaitEqual();
+            for (int other : members) {
+                if (other != survivor) {
+                    lose(other);
+                }
+            }
+        });
     }
 
     /** Has a node keep a copy of all that it has; it stops for that. */
@@ -395,7 +453,7 @@ final class TestCluster implements AutoCloseable {
      */
     void compare() throws IOException, InterruptedException {
         Map<Path, List<String>> digests = new TreeMap<>();
-        for (int i = 0; i < NODES; i++) {
+        for (int i : members) {
             int unused = nodes.get(i).process.kill();
             Path root = NodeDirectory.of(nodes.get(i).data());
             try (Stream<Path> files = Files.walk(root, 3)) {
@@ -514,32 +572,62 @@ final class TestCluster implements AutoCloseable {
      * operator has begun is done.
      */
     void heal() throws IOException, InterruptedException {
+        heal(() -> true);
+    }
+
+    /** The same, and until something more is so. */
+    void heal(BooleanSupplier more) throws IOException, InterruptedException {
+        healAllBut(NOBODY);
+        calm();
+        awaitWhole(more);
+        spoilt = NOBODY;
+        wasHelped = false;
+    }
+
+    /** Ends whatever was done to the network, and to all nodes but one; starts none. */
+    void healAllBut(int left) throws IOException, InterruptedException {
         healNetwork();
         if (clients != null) {
             clients.loseAnswers(false);
         }
-        for (TestNode node : nodes) {
-            node.heal();
-        }
-        calmSince = System.nanoTime();
-        await(() -> {
-            members.forEach(this::endIfAsked);
-            members.forEach(this::startAgain);
-            return operator.isIdle() && members.stream().allMatch(this::isReady);
-        });
-        spoilt = NOBODY;
-    }
-
-    /** A node asks for a restart if it finds out only while it runs that its directory is an older copy. */
-    private void endIfAsked(int which) {
-        Jvm process = nodes.get(which).process;
-        if (process != null && process.isAlive() && process.output().contains("Restart it: then it joins")) {
-            try {
-                kill(which);
-            } catch (InterruptedException e) {
-                throw new AssertionError("interrupted", e);
+        for (int i = 0; i < MOST_NODES; i++) {
+            if (i != left) {
+                nodes.get(i).heal();
             }
         }
+    }
+
+    private void awaitWhole(BooleanSupplier more) throws InterruptedException {
+        await(() -> {
+            members.forEach(this::tend);
+            return operator.isIdle() && members.stream().allMatch(this::isReady) && more.getAsBoolean();
+        });
+    }
+
+    /**
+     * Starts a node that does not run, and does what one asks for that has lost something. It asks for a restart if it
+     * finds out only while it runs that it has forgotten something, and for an empty directory if that is damaged.
+     */
+    synchronized void tend(int which) {
+        TestNode node = nodes.get(which);
+        try {
+            if (which == spoilt && node.hasSaid("empty its directory")) {
+                kill(which);
+                wipe(which);
+                wasHelped = true;
+            } else if (which == spoilt && node.isAlive() && node.hasSaid("Restart it: then it joins")) {
+                kill(which);
+                wasHelped = true;
+            }
+        } catch (IOException | InterruptedException e) {
+            throw new AssertionError("node " + which + " cannot be helped", e);
+        }
+        startAgain(which);
+    }
+
+    /** Whether a node has asked for that since all were well. */
+    boolean wasHelped() {
+        return wasHelped;
     }
 
     /** Ends whatever was done to the nodes, and starts those that do not run, but for those that are lost. */
@@ -548,12 +636,7 @@ final class TestCluster implements AutoCloseable {
         for (TestNode node : nodes) {
             node.resume();
         }
-        for (int i : members) {
-            TestNode node = nodes.get(i);
-            if (!node.isAlive() && !node.isLost) {
-                start(i);
-            }
-        }
+        members.forEach(this::startAgain);
     }
 
     synchronized void start(int which) throws IOException {
@@ -592,14 +675,17 @@ final class TestCluster implements AutoCloseable {
     private String invitation(int which) throws IOException {
         try (ClusterClient client = client(which)) {
             String replaces = nodes.get(which).replaces;
-            return replaces.isEmpty() ? client.invite() : client.inviteInPlaceOf(replaces);
+            return replaces.isEmpty() || client.hasLeft(replaces) ? client.invite() : client.inviteInPlaceOf(replaces);
         }
     }
 
     /** Speaks to the cluster, but not in the name of one node. */
     ClusterClient client(int notThis) throws IOException {
         for (TestNode node : nodes) {
-            if (node.runs() && nodes.indexOf(node) != notThis) {
+            if (node.runs()
+                    && nodes.indexOf(node) != notThis
+                    && members.contains(nodes.indexOf(node))
+                    && node.isMember()) {
                 return new ClusterClient(node.data());
             }
         }

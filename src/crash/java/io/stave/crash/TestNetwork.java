@@ -140,7 +140,13 @@ final class TestNetwork implements AutoCloseable {
     }
 
     @Override
-    public void close() {
+    public void close() throws IOException {
+        if (!machines.isEmpty()) { // at once, for the next network has the same names
+            for (int node = 0; node < machines.size(); node++) {
+                run(List.of(), "ip link del node" + node);
+            }
+            run(List.of(), "ip link del bridge");
+        }
         machines.forEach(Process::destroyForcibly);
     }
 }

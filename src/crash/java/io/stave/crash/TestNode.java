@@ -1,10 +1,19 @@
 package io.stave.crash;
 
+import io.stave.cluster.node.NodeDirectory;
+import io.stave.cluster.node.NodeFile;
 import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.ByteBuffer;
+import java.nio.channels.FileChannel;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
 import java.util.List;
 import java.util.SplittableRandom;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -21,6 +30,12 @@ final class TestNode {
 
     /** Whether nobody starts it before all is healed. */
     volatile boolean isLost;
+
+    /** Whether it is being removed or replaced, and so must not join anew. */
+    volatile boolean isLeaving;
+
+    /** How often it has lost what it had. */
+    final AtomicInteger losses = new AtomicInteger();
 
     volatile @Nullable Jvm process;
     private volatile boolean paused;
@@ -72,6 +87,27 @@ final class TestNode {
         return isAlive() && !paused;
     }
 
+    /** Whether its directory says that it has joined, and has not left. */
+    boolean isMember() {
+        try {
+            NodeFile file = NodeFile.read(NodeDirectory.of(data()));
+            return file != null && file.state() == NodeFile.State.MEMBER;
+        } catch (IOException e) {
+            return false; // It is being wiped.
+        }
+    }
+
+    /** What it is called in its cluster, which tells it from others that had its address; empty if it is in none. */
+    String name() throws IOException {
+        NodeFile file = NodeFile.read(NodeDirectory.of(data()));
+        return file == null ? "" : file.self().toString();
+    }
+
+    boolean hasSaid(String text) {
+        Jvm last = process;
+        return last != null && last.output().contains(text);
+    }
+
     void pause() throws IOException, InterruptedException {
         if (isAlive()) {
             process.pause();
@@ -106,7 +142,9 @@ final class TestNode {
 
     /** Deletes all that it has; it does not run. */
     void wipe() throws IOException {
+        losses.incrementAndGet();
         delete(data());
+        delete(copied()); // It would be of a node that is no member any more.
     }
 
     private static void delete(Path directory) throws IOException {
@@ -131,8 +169,26 @@ final class TestNode {
 
     /** Has it go back to its copy; it does not run. */
     void putBack() throws IOException {
-        wipe();
+        losses.incrementAndGet();
+        delete(data());
         Path unused = Files.move(copied(), data());
+    }
+
+    /** Changes a bit wherever its files have some bytes, also while it runs. */
+    void rot(byte[] bytes) throws IOException {
+        String sought = new String(bytes, StandardCharsets.ISO_8859_1);
+        try (Stream<Path> all = Files.walk(data())) {
+            for (Path file : all.filter(Files::isRegularFile).toList()) {
+                int place = Files.readString(file, StandardCharsets.ISO_8859_1).lastIndexOf(sought);
+                if (place >= 0) {
+                    try (FileChannel channel = FileChannel.open(file, StandardOpenOption.WRITE)) {
+                        int unused = channel.write(ByteBuffer.wrap(new byte[] {(byte) (bytes[0] ^ 1)}), place);
+                    }
+                }
+            }
+        } catch (NoSuchFileException | UncheckedIOException e) {
+            // The server has deleted a file meanwhile; the rest stays as it is.
+        }
     }
 
     /** Changes a bit in one of its files; it does not run. */

@@ -1,0 +1,118 @@
+package io.stave.crash;
+
+import io.stave.crash.ServerConnection.Answer;
+import io.stave.crash.ServerConnection.Request;
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.util.HashSet;
+import java.util.Set;
+import java.util.function.IntPredicate;
+import java.util.regex.Pattern;
+import java.util.stream.IntStream;
+
+/**
+ * Asks the nodes of a {@link TestCluster} whether they do their work. Clients go where they are answered, and so would
+ * not notice a node or a shard that is stuck.
+ */
+final class Probes {
+
+    /** Enough for some of them to lie in each shard. */
+    private static final int KEYS = 16;
+
+    private static final int PATIENCE_MILLIS = 2_000;
+
+    /** A value that is written once, and that disks may damage. */
+    private static final String WITNESS = "witness";
+
+    static final byte[] WITNESS_VALUE = "what no disk may change unnoticed".getBytes(StandardCharsets.US_ASCII);
+
+    /** In the status of a node, which names itself before the others. */
+    private static final Pattern NOTHING_WAITS = Pattern.compile("\"cluster\":\\[\\{[^}]*\"hand_offs\":0");
+
+    private static final Answer NONE = new Answer(503, null);
+
+    private final TestCluster cluster;
+
+    Probes(TestCluster cluster) {
+        this.cluster = cluster;
+    }
+
+    /** What a node answers to somebody with a token; a refusal if it does not. */
+    Answer ask(int node, String token, Request request) {
+        try (ServerConnection web = new ServerConnection(cluster.http().get(node), true, PATIENCE_MILLIS)) {
+            return web.logIn(token).call(request);
+        } catch (IOException e) {
+            return NONE;
+        }
+    }
+
+    private Answer ask(int node, Request request) {
+        return ask(node, cluster.token(), request);
+    }
+
+    /** Waits until each member but some has written and read in all shards. Who joins or has left need not. */
+    void awaitService(IntPredicate excused) throws InterruptedException {
+        Set<Integer> done = new HashSet<>();
+        awaitEach(excused, node -> done.contains(node) || serves(node) && done.add(node));
+    }
+
+    /** Waits until none of them keeps a write at {@code one} that a leader has yet to get. */
+    void awaitDelivery(IntPredicate excused) throws InterruptedException {
+        Request status = new Request("GET /api/v1/status HTTP/1.1\r\nHost: localhost\r\n\r\n");
+        awaitEach(
+                excused, node -> NOTHING_WAITS.matcher(ask(node, status).text()).find());
+    }
+
+    private void awaitEach(IntPredicate excused, IntPredicate condition) throws InterruptedException {
+        cluster.await(() -> {
+            int[] asked = cluster.members().stream()
+                    .mapToInt(node -> node)
+                    .filter(excused.negate())
+                    .toArray();
+            IntStream.of(asked).forEach(cluster::startAgain);
+            return IntStream.of(asked).allMatch(node -> !cluster.node(node).isMember() || condition.test(node));
+        });
+    }
+
+    private boolean serves(int node) {
+        return writes(node)
+                && IntStream.range(0, KEYS).allMatch(key -> ask(node, Request.http("GET", "probe-" + key, ""))
+                        .isDone());
+    }
+
+    private boolean writes(int node, String... headers) {
+        return IntStream.range(0, KEYS).allMatch(key -> ask(node, Request.http("PUT", "probe-" + key, "value", headers))
+                .isDone());
+    }
+
+    /** Waits until all replicas have what was written so far. */
+    void awaitEqual() throws InterruptedException {
+        cluster.await(() -> writes(cluster.members().first(), "X-Consistency-Level: all"));
+    }
+
+    void putWitness() throws InterruptedException {
+        cluster.await(() -> ask(cluster.members().first(), Request.http("PUT", WITNESS, WITNESS_VALUE))
+                .isDone());
+    }
+
+    boolean allShowWitness() {
+        return cluster.members().stream().allMatch(this::showsWitness);
+    }
+
+    /** Whether a node shows the witness from its own disk; it may refuse, but not show anything else. */
+    boolean showsWitness(int node) {
+        Answer answer;
+        try {
+            answer = ask(node, Request.http("GET", WITNESS, "", PlainWrites.ONE));
+        } catch (AssertionError e) {
+            if (node == cluster.spoilt() || String.valueOf(e.getMessage()).contains("DAMAGED")) {
+                return false; // also at a node that has asked the spoilt one
+            }
+            throw e;
+        }
+        if (answer.status() == 200 && !answer.text().equals(new String(WITNESS_VALUE, StandardCharsets.US_ASCII))) {
+            throw new AssertionError("node " + node + " shows a damaged value: " + answer.text());
+        }
+        return answer.status() == 200;
+    }
+}
