@@ -29,6 +29,7 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.HexFormat;
 import java.util.List;
+import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.ThreadLocalRandom;
@@ -355,10 +356,11 @@ public final class ReplicaChanges {
 
     // ---- for the thread that applies the log
 
-    /** {@return the changes of a batch, if somebody wants to know} */
+    /** {@return the changes of a batch, or null if nobody wants to know} */
+    @Nullable
     List<KeyChange> of(Round done) {
         if (!remembers) {
-            return List.of();
+            return null;
         }
         List<KeyChange> changes = new ArrayList<>();
         for (Write write : done.writes()) {
@@ -371,21 +373,28 @@ public final class ReplicaChanges {
         return changes;
     }
 
-    /** The data has come from one version to another. */
-    void committed(long before, long version, List<KeyChange> changes) {
+    /**
+     * The data has come from one version to another.
+     *
+     * @param changes null if nobody wanted to know them; the first reader may have come since, and finds them on the
+     *     disk
+     */
+    void committed(long before, long version, @Nullable List<KeyChange> changes) {
         if (!remembers) {
             return;
         }
         List<Runnable> all;
         synchronized (this) {
             remembers = System.nanoTime() - asked < UNUSED_NANOS;
-            if (until != before || !remembers) { // nobody was told for a while, or the data was replaced
+            if (until != before
+                    || !remembers
+                    || changes == null) { // nobody was told for a while, or the data was replaced
                 recent.clear();
                 recentBytes = 0;
-                from = remembers ? before : Long.MAX_VALUE;
+                from = !remembers ? Long.MAX_VALUE : changes == null ? version : before;
             }
             until = version;
-            for (KeyChange change : changes) {
+            for (KeyChange change : Objects.requireNonNullElse(changes, List.<KeyChange>of())) {
                 recent.add(change);
                 recentBytes += change.bytes();
             }

@@ -3,6 +3,7 @@ package io.stave.replica;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.stave.Options;
 import io.stave.Stave;
 import io.stave.replica.ReplicaChanges.Found;
 import io.stave.replica.ReplicaChanges.Wanted;
@@ -20,6 +21,7 @@ import io.stave.service.Slots;
 import io.stave.service.Times;
 import io.stave.service.Transaction;
 import io.stave.service.Value;
+import java.lang.reflect.Proxy;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -29,6 +31,8 @@ import java.util.Map;
 import java.util.Random;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.Function;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -105,6 +109,33 @@ class ReplicaChangesTest {
         return replica.changes()
                 .find(new Wanted(Slots.ALL, ALL, after, limit, 0), Runnable::run)
                 .join();
+    }
+
+    /** As after a start, when a replica applies its log and readers come back. */
+    @Test
+    void aBatchIsShownDuringWhichTheFirstReaderAsks() {
+        AtomicReference<Runnable> meanwhile = new AtomicReference<>(() -> {});
+        Function<Options, Stave> watched = options -> {
+            Stave store = Stave.open(next(), options);
+            return (Stave) Proxy.newProxyInstance(
+                    Stave.class.getClassLoader(), new Class<?>[] {Stave.class}, (proxy, method, arguments) -> {
+                        if (method.getName().equals("apply")) {
+                            meanwhile.get().run();
+                        }
+                        return method.invoke(store, arguments);
+                    });
+        };
+        Random random = new Random(1);
+        try (Replica replica = new Replica(watched, unused -> new CompletableFuture<>(), Runnable::run, Map.of())) {
+            append(ReplicaChanges.mark());
+            catchUp(replica, 1, random);
+            append(Transaction.of(new Put(key(1), new byte[1], null, Value.NEVER, Condition.NONE, false)));
+            meanwhile.set(() -> assertEquals(1, find(replica, -1, 1).reached()));
+            catchUp(replica, 2, random);
+            assertEquals(
+                    List.of(key(1)),
+                    find(replica, 1, 10).changes().stream().map(KeyChange::key).toList());
+        }
     }
 
     /** What a reader has made of the changes. */
