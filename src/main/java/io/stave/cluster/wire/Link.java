@@ -16,6 +16,7 @@ import io.netty.util.Timer;
 import java.io.IOException;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
+import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentMap;
@@ -234,9 +235,8 @@ public final class Link extends SimpleChannelInboundHandler<ByteBuf> {
                     var unused = context.close(); // It was given up meanwhile, and nobody would use it.
                 }
             } else {
-                LOG.log(
-                        Level.WARNING,
-                        "no connection to " + to + ": " + handshake.cause().getMessage());
+                String why = Objects.requireNonNullElse(handshake.cause().getMessage(), "it was closed");
+                LOG.log(Level.WARNING, "no connection to " + to + ": " + why);
                 fail(handshake.cause());
             }
         }
