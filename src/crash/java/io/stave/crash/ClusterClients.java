@@ -54,7 +54,7 @@ final class ClusterClients implements AutoCloseable {
     private final List<LockHistory> locks = List.of(new LockHistory(), new LockHistory());
     private final ConcurrentMap<Integer, Allowance> allowances = new ConcurrentHashMap<>();
     private final boolean scripts;
-    private final String token;
+    private final TestCluster cluster;
     private final PlainWrites plain = new PlainWrites();
     private final List<Thread> threads = new ArrayList<>();
     private final List<NodeWatch> watches = new ArrayList<>();
@@ -78,6 +78,7 @@ final class ClusterClients implements AutoCloseable {
     /** Whether all speed is theirs. */
     private volatile boolean alone = true;
 
+    private volatile boolean rests;
     private volatile boolean losesAnswers;
     private volatile boolean closed;
 
@@ -91,7 +92,7 @@ final class ClusterClients implements AutoCloseable {
      */
     ClusterClients(TestCluster cluster, String release, SplittableRandom random) {
         this.scripts = release.endsWith(System.getProperty("java.class.path"));
-        this.token = cluster.token();
+        this.cluster = cluster;
         this.http = cluster.http();
         this.redis = cluster.redis();
         for (int i = 0; i < http.size(); i++) {
@@ -145,8 +146,14 @@ final class ClusterClients implements AutoCloseable {
         alone = false;
     }
 
-    boolean isAlone() {
-        return alone;
+    /** Has them do little, which leaves the processors to nodes that start; or no longer. */
+    void rest(boolean now) {
+        rests = now;
+    }
+
+    /** Between two requests of a client. */
+    int longestPauseMicros() {
+        return rests ? 200_000 : alone ? 4_000 : 50_000;
     }
 
     /** Whether clients often leave before the answer, and send the same request again. */
@@ -156,6 +163,11 @@ final class ClusterClients implements AutoCloseable {
 
     boolean losesAnswers() {
         return losesAnswers;
+    }
+
+    /** A node without a replica asks another one, whose lag it does not tell. */
+    boolean isLagWhole() {
+        return cluster.hasAllEverywhere();
     }
 
     boolean isClosed() {
@@ -191,7 +203,7 @@ final class ClusterClients implements AutoCloseable {
         ServerConnection connection =
                 new ServerConnection((overHttp ? http : redis).get(node), overHttp, PATIENCE_MILLIS);
         connection.listener(watches.get(node)::judge);
-        return connection.logIn(token);
+        return connection.logIn(cluster.token());
     }
 
     PlainWrites plain() {
@@ -256,7 +268,7 @@ final class ClusterClients implements AutoCloseable {
                             new Operation(Kind.WRITE, 0, value, start, KeyHistory.NEVER, "uploader at " + node, false);
                     history.add(begun);
                     try (ServerConnection server =
-                            new ServerConnection(http.get(node), true, PATIENCE_MILLIS).logIn(token)) {
+                            new ServerConnection(http.get(node), true, PATIENCE_MILLIS).logIn(cluster.token())) {
                         Answer answer =
                                 server.call(server.put(history.key(), bytes, Long.MAX_VALUE, random.nextBoolean()));
                         history.end(begun, KeyWriter.ended(begun, answer, System.nanoTime()));

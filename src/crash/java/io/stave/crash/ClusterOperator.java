@@ -3,6 +3,7 @@ package io.stave.crash;
 import io.stave.cluster.ClusterClient;
 import io.stave.cluster.node.NodeDirectory;
 import io.stave.crash.TestCluster.Deed;
+import io.stave.service.MemberState;
 import io.stave.service.ServiceException;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -223,10 +224,12 @@ final class ClusterOperator {
                 cluster.start(which);
             }
             try (ClusterClient client = new ClusterClient(cluster.node(which).data())) {
-                if (client.members().size() > 1) {
-                    var unused = client.recover(true); // refused for some seconds, in which a leader might come
+                List<MemberState> members = client.members();
+                if (members.size() == 1 && members.get(0).leads()) {
+                    return true;
                 }
-                return client.members().size() == 1;
+                var unused = client.recover(true); // refused for some seconds, in which a leader might come
+                return false;
             }
         });
     }

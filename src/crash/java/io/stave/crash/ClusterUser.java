@@ -10,9 +10,6 @@ import java.util.concurrent.locks.LockSupport;
 /** One client of a cluster: it speaks to one node until that disappoints it, and then to another. */
 final class ClusterUser {
 
-    private static final int LONGEST_PAUSE_MICROS = 4_000;
-    private static final int LONGEST_PAUSE_BESIDE_OTHERS = 50_000;
-
     /** One call in so many waits for all nodes, but only of one client at a time. */
     private static final int AT_ALL = 200;
 
@@ -54,8 +51,7 @@ final class ClusterUser {
         while (!clients.isClosed()) {
             try (Connections at = clients.connect(node)) {
                 while (!clients.isClosed() && act(at)) {
-                    int longest = clients.isAlone() ? LONGEST_PAUSE_MICROS : LONGEST_PAUSE_BESIDE_OTHERS;
-                    LockSupport.parkNanos(1_000L * random.nextInt(longest));
+                    LockSupport.parkNanos(1_000L * random.nextInt(clients.longestPauseMicros()));
                 }
             } catch (IOException e) {
                 // The next node is tried.

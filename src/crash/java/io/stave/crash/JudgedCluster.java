@@ -36,6 +36,7 @@ final class JudgedCluster implements AutoCloseable {
         this.clients = new ClusterClients(cluster, release, random);
         this.judge = new ClusterJudge(clients);
         cluster.clients(clients);
+        clients.rest(true);
         clients.start();
     }
 

@@ -112,7 +112,9 @@ final class KeyReader {
                 web.call(Request.http("GET", halves.isEmpty() ? history.key() : halves.get(0), "", PlainWrites.ONE));
         if (answer.isDone()) {
             long lag = Long.parseLong(answer.headers().get("stave-lag")) + 1;
-            long oldest = start - TimeUnit.MILLISECONDS.toNanos(lag + LAG_DIFFERS_MILLIS);
+            long oldest = clients.isLagWhole()
+                    ? start - TimeUnit.MILLISECONDS.toNanos(lag + LAG_DIFFERS_MILLIS)
+                    : clients.beginning();
             Found found = found(history, answer);
             add(history, Kind.OLD_READ, 0, found.value, oldest, node);
             if (found.version != 0) {

@@ -7,7 +7,10 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 import io.stave.mutation.SeededBugs;
 import java.io.File;
 import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.Iterator;
 import java.util.List;
+import java.util.Objects;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
@@ -19,17 +22,19 @@ import org.junit.jupiter.params.provider.MethodSource;
  * Commands, not a part of the build: {@code mvn verify -Dit.test=NemesisCampaign#nothing*}. A cluster to which
  * everything happens at once, from a seed; and one that something happens to at each step of each procedure.
  * {@code -Dstave.crash.minutes=} says for how long, {@code -Dstave.crash.seed=} repeats one as far as threads allow,
- * and {@code -Dstave.crash.schedule=} plays what an earlier run has printed.
+ * {@code -Dstave.crash.schedule=} plays what an earlier run has printed, and {@code -Dstave.crash.release=} names the
+ * jar of an earlier release that the nodes begin with.
  */
 class NemesisCampaign {
 
-    /** A bug that does not show in this time counts as not found. */
+    /** A bug that shows in no trial within this time counts as not found. */
     private static final int MINUTES_FOR_BUG = 10;
 
     private static final int MINUTES_TO_SHORTEN = 20;
 
     private final long seed = Long.getLong("stave.crash.seed", System.nanoTime());
     private final int minutes = Integer.getInteger("stave.crash.minutes", 60);
+    private final String release = System.getProperty("stave.crash.release");
 
     @BeforeAll
     static void needMachines() throws Exception {
@@ -40,12 +45,18 @@ class NemesisCampaign {
     @Test
     void nothingIsLostWhateverHappensAtOnce() throws Exception {
         String given = System.getProperty("stave.crash.schedule");
-        String found = given != null
-                ? Trials.run(NemesisTrial.class, true, false, 0, List.of("seed=" + seed, "schedule=" + given))
-                : Trials.run(NemesisTrial.class, true, false, minutes, List.of("seed=" + seed, "minutes=" + minutes));
+        String found = given != null ? play(given) : run(NemesisTrial.class, false, minutes, firstRelease());
         if (!found.isEmpty()) {
             throw new AssertionError("wrong, after this or a part of it: " + shorten(Schedule.foundIn(found)));
         }
+    }
+
+    private String play(String schedule) throws Exception {
+        return run(NemesisTrial.class, false, 0, "schedule=" + schedule, firstRelease());
+    }
+
+    private String firstRelease() {
+        return "release=" + Objects.requireNonNullElse(release, System.getProperty("java.class.path"));
     }
 
     /** Leaves out what is not needed to find the same again. */
@@ -55,9 +66,7 @@ class NemesisCampaign {
         for (int length = found.entries().size() / 2; length > 0; length /= 2) {
             for (int from = 0; from + length <= shortest.entries().size() && System.nanoTime() < end; ) {
                 Schedule part = shortest.without(from, from + length);
-                String again =
-                        Trials.run(NemesisTrial.class, true, false, 0, List.of("seed=" + seed, "schedule=" + part));
-                if (again.isEmpty()) {
+                if (play(part.toString()).isEmpty()) {
                     from += length;
                 } else {
                     shortest = part;
@@ -67,11 +76,24 @@ class NemesisCampaign {
         return shortest;
     }
 
+    /** Procedures and the shards that a cluster begins with: with several, replicas move. */
+    static List<String> procedures() {
+        return List.of(
+                "procedures=FOUND,JOIN,REMOVE,REPLACE,RESTART,PUT_BACK,RECOVER",
+                "procedures=JOIN,REMOVE,REPLACE,RESTART,PUT_BACK,RECOVER shards=3",
+                "procedures=DIVIDE");
+    }
+
+    @ParameterizedTest
+    @MethodSource("procedures")
+    void eachStepOfEachProcedureMayBeInterrupted(String procedures) throws Exception {
+        assertEquals("", run(ProcedureTrial.class, false, minutes, procedures.split(" ")));
+    }
+
     @Test
-    void eachStepOfEachProcedureMayBeInterrupted() throws Exception {
-        assertEquals(
-                "",
-                Trials.run(ProcedureTrial.class, true, false, minutes, List.of("seed=" + seed, "minutes=" + minutes)));
+    void eachStepOfAnUpgradeMayBeInterrupted() throws Exception {
+        assumeTrue(release != null, "SKIPPED: upgrades, for -Dstave.crash.release names no jar of an earlier release");
+        assertEquals("", run(ProcedureTrial.class, false, minutes, "procedures=UPGRADE", "release=" + release));
     }
 
     static List<String> bugs() {
@@ -83,14 +105,19 @@ class NemesisCampaign {
     @MethodSource("bugs")
     void aSeededBugIsFound(String bug, @TempDir Path classes) throws Exception {
         SeededBugs.compile(bug, classes);
-        String release = classes + File.pathSeparator + System.getProperty("java.class.path");
-        assertNotEquals(
-                "",
-                Trials.run(
-                        NemesisTrial.class,
-                        true,
-                        true,
-                        MINUTES_FOR_BUG,
-                        List.of("seed=" + seed, "minutes=" + MINUTES_FOR_BUG, "release=" + release)));
+        String seeded = "release=" + classes + File.pathSeparator + System.getProperty("java.class.path");
+        String found = run(NemesisTrial.class, true, MINUTES_FOR_BUG, seeded);
+        for (Iterator<String> next = procedures().iterator(); found.isEmpty() && next.hasNext(); ) {
+            List<String> settings = new ArrayList<>(List.of(next.next().split(" ")));
+            settings.add(seeded);
+            found = run(ProcedureTrial.class, true, MINUTES_FOR_BUG, settings.toArray(String[]::new));
+        }
+        assertNotEquals("", found);
+    }
+
+    private String run(Class<?> trial, boolean isWanted, int longest, String... settings) throws Exception {
+        List<String> all = new ArrayList<>(List.of("seed=" + seed, "minutes=" + longest));
+        all.addAll(List.of(settings));
+        return Trials.run(trial, true, isWanted, longest, all);
     }
 }

@@ -68,7 +68,7 @@ public final class NemesisTrial {
                     do {
                         last = given != null ? Schedule.parse(given) : Schedule.random(random.split(), LENGTH);
                         System.out.println(last);
-                        last.play(judged.cluster);
+                        last.play(judged.cluster, judged.clients);
                         schedules++;
                     } while (judged.judge() && schedules < enough && System.nanoTime() < end);
                 });

@@ -50,7 +50,7 @@ final class Probes {
         return ask(node, cluster.token(), request);
     }
 
-    /** Waits until each member but some has written and read in all shards. Who joins or has left need not. */
+    /** Waits until each member but some has written and read in all shards. Who joins, has left or is lost need not. */
     void awaitService(IntPredicate excused) throws InterruptedException {
         Set<Integer> done = new HashSet<>();
         awaitEach(excused, node -> done.contains(node) || serves(node) && done.add(node));
@@ -67,7 +67,7 @@ final class Probes {
         cluster.await(() -> {
             int[] asked = cluster.members().stream()
                     .mapToInt(node -> node)
-                    .filter(excused.negate())
+                    .filter(node -> !excused.test(node) && !cluster.node(node).isLost)
                     .toArray();
             IntStream.of(asked).forEach(cluster::startAgain);
             return IntStream.of(asked).allMatch(node -> !cluster.node(node).isMember() || condition.test(node));

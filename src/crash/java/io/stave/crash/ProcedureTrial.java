@@ -5,6 +5,7 @@ import static java.util.stream.Collectors.counting;
 import static java.util.stream.Collectors.groupingBy;
 
 import io.stave.crash.Procedure.Run;
+import io.stave.crash.StepWatch.Held;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayDeque;
@@ -16,7 +17,9 @@ import java.util.Deque;
 import java.util.EnumMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Random;
 import java.util.SplittableRandom;
+import java.util.TreeMap;
 import java.util.concurrent.TimeUnit;
 
 /**
@@ -47,10 +50,6 @@ public final class ProcedureTrial {
 
     /** One of all that is to be tried; the step was seen so many times at one node. */
     private record Case(Procedure procedure, String step, long times, Victim victim, Damage damage) {
-        String place() {
-            return procedure + " " + step;
-        }
-
         /** A founder is alone, and nothing survives the loss of the last node. */
         boolean makesSense() {
             return switch (procedure) {
@@ -71,7 +70,8 @@ public final class ProcedureTrial {
     }
 
     private static final int MOST_TIMES = 3;
-    private static final int MOST_WRITES = 30;
+    private static final int DISTANCE_MILLIS = 150;
+    private static final int LONGEST_HOLD_MILLIS = 300;
     private static final int LONGEST_ABSENCE_MILLIS = 6_000;
 
     /** Ten seconds are promised to users, but all nodes and clients share this machine. */
@@ -141,8 +141,7 @@ public final class ProcedureTrial {
             cluster.operator.divide(shards);
         }
         for (boolean isNew = true; isUnfinished() && judged.judge(); isNew = false) {
-            Case next = unknown.isEmpty() ? next(cluster) : null;
-            Procedure procedure = next == null ? unknown.getFirst() : next.procedure;
+            Procedure procedure = unknown.isEmpty() ? next() : unknown.getFirst();
             if (!procedure.isPossible(cluster)) {
                 if (isNew) {
                     throw new IllegalArgumentException(procedure + " cannot be done with such a cluster");
@@ -153,11 +152,10 @@ public final class ProcedureTrial {
                 Procedure means = cluster.members().size() < procedure.nodes() ? Procedure.JOIN : Procedure.REMOVE;
                 means.begin(cluster, random).finish(cluster);
             }
-            if (next == null) {
+            if (!unknown.isEmpty()) {
                 learn(cluster, unknown.removeFirst());
             } else {
-                cases.remove(next);
-                attempt(cluster, next);
+                attempt(cluster, judged.clients, procedure);
             }
             cluster.heal();
             cluster.probes.awaitService(node -> false);
@@ -188,69 +186,113 @@ public final class ProcedureTrial {
             }
         });
         cases.removeIf(one -> !one.makesSense());
+        Collections.shuffle(cases, new Random(random.nextLong()));
         Tally tally = tallies.computeIfAbsent(procedure, unused -> new Tally());
         tally.steps = steps.size();
         tally.cases = cases.size() - before;
     }
 
-    /** One of a step that was tried least, so that a run that ends early has been everywhere. */
-    private Case next(TestCluster cluster) {
-        Map<String, Long> left = cases.stream().collect(groupingBy(Case::place, counting()));
-        Comparator<Case> order = Comparator.comparingLong((Case one) -> {
-                    Tally tally = tallies.get(one.procedure);
-                    return tally.cases / tally.steps - left.get(one.place());
-                })
-                .thenComparing(one -> one.procedure.nodes() != cluster.members().size());
-        Case first = Collections.min(cases, order);
-        List<Case> equal =
-                cases.stream().filter(one -> order.compare(one, first) == 0).toList();
-        return equal.get(random.nextInt(equal.size()));
+    /** The one of whose cases the greatest part is left, so that a run that ends early has been everywhere. */
+    private Procedure next() {
+        Map<Procedure, Long> left = cases.stream().collect(groupingBy(Case::procedure, counting()));
+        return Collections.max(
+                left.keySet(), Comparator.comparingDouble(one -> (double) left.get(one) / tallies.get(one).cases));
     }
 
-    private void attempt(TestCluster cluster, Case now) throws Exception {
-        cluster.awaitWrites(random.nextInt(MOST_WRITES)); // that there is something to lose
-        Run run = now.procedure.begin(cluster, random);
+    /** Its steps that were tried least, each with an occurrence. */
+    private Map<String, Integer> due(Procedure procedure) {
+        Map<String, List<Case>> left =
+                cases.stream().filter(one -> one.procedure == procedure).collect(groupingBy(Case::step));
+        int most = left.values().stream().mapToInt(List::size).max().orElse(0);
+        Map<String, Integer> due = new TreeMap<>();
+        left.forEach((step, itsCases) -> {
+            if (itsCases.size() == most) {
+                due.put(step, 1 + random.nextInt((int) Math.min(MOST_TIMES, itsCases.get(0).times)));
+            }
+        });
+        return due;
+    }
+
+    /**
+     * Does a procedure once. It takes much longer than an interruption, so the node that was struck is struck again at
+     * later steps.
+     */
+    private void attempt(TestCluster cluster, ClusterClients clients, Procedure procedure) throws Exception {
+        boolean isFar = cluster.operator.shards() <= 1 && random.nextInt(3) == 0;
+        Run run = procedure.begin(cluster, random);
         int leader = cluster.leaderNow(cluster.operator.anyMember(random));
-        System.out.printf(
-                "%tT %-8s %-32s %-8s %-6s",
-                System.currentTimeMillis(), now.procedure, now.step, now.victim, now.damage);
-        System.out.flush();
-        cluster.steps.hold(now.step, 1 + random.nextInt((int) Math.min(MOST_TIMES, now.times)));
-        cluster.operator.begin(run.action());
-        int held = cluster.steps.held();
-        while (held == NOBODY && !cluster.operator.isIdle()) {
-            TimeUnit.MILLISECONDS.sleep(2);
-            held = cluster.steps.held();
+        int another = random.nextInt(Integer.MAX_VALUE);
+        Map<String, Integer> due = due(procedure);
+        Tally tally = tallies.get(procedure);
+        int struck = NOBODY;
+        if (isFar) {
+            System.out.println(procedure + " among nodes that are far from each other");
+            for (int node = 0; node < TestCluster.MOST_NODES; node++) {
+                cluster.turnOn(node, Switches.DISTANCE, DISTANCE_MILLIS);
+            }
         }
-        Tally tally = tallies.get(now.procedure);
-        if (held == NOBODY) {
-            tally.missed++;
-            System.out.print(" did not come");
-        } else {
+        cluster.steps.hold(due);
+        cluster.operator.begin(run.action());
+        while (!cluster.operator.isIdle()) {
+            Held held = cluster.steps.held();
+            if (held == null) {
+                TimeUnit.MILLISECONDS.sleep(10);
+                continue;
+            }
+            Map<Victim, Integer> victims = Map.of(
+                    Victim.HELD, held.node(),
+                    Victim.LEADER, leader,
+                    Victim.SUBJECT, run.subject(),
+                    Victim.ANOTHER, cluster.operator.other(held.node(), another));
+            int before = struck;
+            List<Case> possible = cases.stream()
+                    .filter(one -> one.procedure == procedure && one.step.equals(held.step()))
+                    .filter(one -> before == NOBODY || victims.get(one.victim) == before)
+                    .toList();
+            if (possible.isEmpty()) {
+                cluster.steps.pass(held);
+                continue;
+            }
+            Case now = possible.get(random.nextInt(possible.size()));
+            cases.remove(now);
+            due.remove(now.step);
             tally.tried++;
-            int victim =
-                    switch (now.victim) {
-                        case HELD -> held;
-                        case LEADER -> leader;
-                        case SUBJECT -> run.subject();
-                        case ANOTHER -> cluster.operator.other(held, random.nextInt(Integer.MAX_VALUE));
-                    };
-            System.out.printf(" node %d at node %d", held, victim);
-            tally.longestNanos = Math.max(tally.longestNanos, interrupt(cluster, now, run, victim));
+            struck = victims.get(now.victim);
+            System.out.printf(
+                    "%tT %-8s %-28s node %d: %-5s of %-7s node %d",
+                    System.currentTimeMillis(), procedure, now.step, held.node(), now.damage, now.victim, struck);
+            System.out.flush();
+            clients.rest(false);
+            TimeUnit.MILLISECONDS.sleep(random.nextInt(LONGEST_HOLD_MILLIS)); // for requests to run into it
+            tally.longestNanos = Math.max(tally.longestNanos, interrupt(cluster, now, run, struck));
+            System.out.println();
+            clients.rest(true);
+            if (now.damage != Damage.LOSS) {
+                cluster.steps.hold(due);
+            }
+            cluster.repair();
         }
         cluster.steps.release();
-        cluster.repair();
-        cluster.operator.finish();
-        System.out.println();
+        if (struck == NOBODY) {
+            System.out.println(procedure + " did not come to " + due);
+            for (String step : due.keySet()) {
+                cases.stream()
+                        .filter(one -> one.procedure == procedure && one.step.equals(step))
+                        .findAny()
+                        .ifPresent(cases::remove);
+                tally.missed++;
+            }
+        }
     }
 
     /** Returns how long it took until all others served clients again; 0 if they were no majority. */
     private long interrupt(TestCluster cluster, Case now, Run run, int victim)
             throws IOException, InterruptedException {
-        boolean isNewcomer = victim == run.subject() && now.procedure == Procedure.REPLACE;
-        boolean hasMajority =
-                now.procedure != Procedure.RECOVER && (run.absent() == NOBODY || run.absent() == victim || isNewcomer);
         TestNode node = cluster.node(victim);
+        boolean isNewcomer = victim == run.subject() && now.procedure == Procedure.REPLACE;
+        boolean hasMajority = now.procedure == Procedure.RECOVER
+                ? !node.hasData()
+                : run.absent() == NOBODY || run.absent() == victim || isNewcomer;
         boolean wasLost = node.isLost;
         cluster.disturb();
         node.isLost = true;
@@ -263,7 +305,7 @@ public final class ProcedureTrial {
         long start = System.nanoTime();
         long waited = 0;
         if (hasMajority) {
-            cluster.probes.awaitService(other -> other == victim || other == run.subject() || other == run.absent());
+            cluster.probes.awaitService(other -> other == run.subject() && now.procedure != Procedure.RECOVER);
             waited = System.nanoTime() - start;
             System.out.printf(", served after %5d ms", waited / 1_000_000);
             if (waited > LONGEST_NANOS) {

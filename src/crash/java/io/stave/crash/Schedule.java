@@ -107,7 +107,7 @@ record Schedule(List<Entry> entries) {
     }
 
     /** Makes the moves, and waits until all is well again. */
-    void play(TestCluster cluster) throws IOException, InterruptedException {
+    void play(TestCluster cluster, ClusterClients clients) throws IOException, InterruptedException {
         for (Entry entry : entries) {
             if (entry.move == Move.OLD_COPY) {
                 cluster.copy(entry.node(cluster));
@@ -115,13 +115,16 @@ record Schedule(List<Entry> entries) {
             }
         }
         cluster.disturb();
+        clients.rest(false);
         for (Entry entry : entries) {
             TimeUnit.MILLISECONDS.sleep(entry.pause);
+            clients.rest(entry.move.weight == 0);
             int node = entry.node(cluster);
             System.out.printf("  %tT %s %d%n", System.currentTimeMillis(), entry.move, node); // beside the nodes' logs
             entry.move.make(cluster, node, entry.amount);
         }
         System.out.printf("  %tT all is healed%n", System.currentTimeMillis());
+        clients.rest(true);
         cluster.heal(cluster.probes::allShowWitness);
         cluster.probes.awaitService(node -> false);
         cluster.tokens.judge();

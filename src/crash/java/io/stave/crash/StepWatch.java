@@ -7,12 +7,13 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.stream.Collectors;
-import java.util.stream.IntStream;
+import org.jspecify.annotations.Nullable;
 
 /** Learns from the nodes of a cluster which {@link Steps} they take, and holds one of them before a step. */
 final class StepWatch {
 
     private final List<TestNode> nodes;
+    private int rounds;
 
     StepWatch(List<TestNode> nodes) {
         this.nodes = nodes;
@@ -38,22 +39,39 @@ final class StepWatch {
         return steps;
     }
 
-    /** Has the first node stop that comes to a step for the nth time, just before it. */
-    void hold(String step, int nth) throws IOException {
+    /** Has each node stop that comes to one of some steps for the nth time, just before it. */
+    void hold(Map<String, Integer> steps) throws IOException {
+        List<String> orders = steps.entrySet().stream()
+                .map(step -> Steps.order(step.getKey(), step.getValue()))
+                .collect(Collectors.toList());
+        orders.add("round " + rounds++); // so that nodes count anew
         for (TestNode node : nodes) {
-            Path unused = Files.writeString(node.switches().resolve(Steps.HOLD), Steps.order(step, nth));
+            Path unused = Files.write(node.switches().resolve(Steps.HOLD), orders);
         }
     }
 
-    /** The number of the node that is held now, or {@link TestCluster#NOBODY}. */
-    int held() {
-        return IntStream.range(0, nodes.size())
-                .filter(node -> Files.exists(nodes.get(node).switches().resolve(Steps.HELD)))
-                .findFirst()
-                .orElse(TestCluster.NOBODY);
+    /** A node, and the step before which it is held. */
+    record Held(int node, String step) {}
+
+    /** The first that is held now; null if none is. */
+    @Nullable
+    Held held() throws IOException {
+        for (int node = 0; node < nodes.size(); node++) {
+            Path file = nodes.get(node).switches().resolve(Steps.HELD);
+            String step = Files.exists(file) ? Files.readString(file) : "";
+            if (!step.isEmpty()) {
+                return new Held(node, step);
+            }
+        }
+        return null;
     }
 
-    /** Lets the node go on that is held, and all others. */
+    /** Lets a node go on to the next step that it is to be held at. */
+    void pass(Held held) throws IOException {
+        nodes.get(held.node).turnOff(Steps.HELD);
+    }
+
+    /** Has no node be held any more. */
     void release() throws IOException {
         for (TestNode node : nodes) {
             node.turnOff(Steps.HOLD, Steps.HELD);

@@ -5,6 +5,9 @@ import java.nio.file.FileAlreadyExistsException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
 
@@ -17,10 +20,10 @@ public final class Steps {
     /** While this file is there, steps are noted in it. */
     static final String NOTED = "steps";
 
-    /** This file names the step before which a node is held, at which occurrence, until the file is gone. */
+    /** This file names steps before which a node is held, each at which occurrence, until the file is gone. */
     static final String HOLD = "hold";
 
-    /** Is made by the node that is held. */
+    /** Is made by the node that is held, and names the step. */
     static final String HELD = "held";
 
     private static final Path DIRECTORY = Path.of(System.getProperty("stave.crash.switches", "no-switches"));
@@ -29,8 +32,9 @@ public final class Steps {
     private static final Set<String> USUAL =
             Set.of("state", "members", "shards", "is-member", "hand-offs", "keep-hand-off", "find");
 
-    /** How often the step has come before which this node is to be held. Guarded by the class. */
-    private static int met;
+    // Guarded by the class: the last orders, and how often each step has come since they were given.
+    private static List<String> orders = List.of();
+    private static final Map<String, Integer> MET = new HashMap<>();
 
     private Steps() {}
 
@@ -39,16 +43,12 @@ public final class Steps {
         return nth + " " + step;
     }
 
-    private static synchronized void forget() {
-        met = 0;
-    }
-
-    private static synchronized boolean isMet(String order, String name) {
-        if (!order.endsWith(" " + name)) {
-            return false;
+    private static synchronized boolean isMet(List<String> now, String name) {
+        if (!now.equals(orders)) {
+            orders = now;
+            MET.clear();
         }
-        met++;
-        return order.equals(order(name, met));
+        return now.contains(order(name, MET.merge(name, 1, Integer::sum)));
     }
 
     /** A node is about to answer a request of another one, or has done what it asks. */
@@ -72,10 +72,11 @@ public final class Steps {
             }
             Path hold = DIRECTORY.resolve(HOLD);
             if (!Files.exists(hold)) {
-                forget();
-            } else if (isMet(Files.readString(hold), name)) {
-                Path unused = Files.createFile(DIRECTORY.resolve(HELD));
-                while (Files.exists(hold)) {
+                return;
+            }
+            if (isMet(Files.readAllLines(hold), name)) {
+                Path held = Files.writeString(DIRECTORY.resolve(HELD), name, StandardOpenOption.CREATE_NEW);
+                while (Files.exists(hold) && Files.exists(held)) {
                     TimeUnit.MILLISECONDS.sleep(1);
                 }
             }

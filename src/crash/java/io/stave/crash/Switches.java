@@ -28,7 +28,10 @@ public final class Switches {
     /** Whether the disk fails when it is forced. */
     public static final String FAILING_DISK = "failing-disk";
 
-    static final List<String> NAMES = List.of(CLOCK, DRIFT, LYING_DISK, SLOW_DISK, FAILING_DISK);
+    /** How many milliseconds it takes from the leader to this node and back; for {@code steps.btm}. */
+    public static final String DISTANCE = "distance";
+
+    static final List<String> NAMES = List.of(DISTANCE, CLOCK, DRIFT, LYING_DISK, SLOW_DISK, FAILING_DISK);
 
     private static final Path DIRECTORY = Path.of(System.getProperty("stave.crash.switches", "no-switches"));
 

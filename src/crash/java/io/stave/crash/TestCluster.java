@@ -60,7 +60,7 @@ final class TestCluster implements AutoCloseable {
     private static final long VOLUME_BYTES = 1L << 30;
 
     /** By then all nodes have heard of each other how far they are. */
-    private static final int WRITES_AFTER_COPY = 200;
+    private static final int WRITES_AFTER_COPY = 60;
 
     /** What was done to nodes, for the report. */
     enum Deed {
@@ -279,6 +279,12 @@ final class TestCluster implements AutoCloseable {
     private TestNode did(Deed deed, int node) {
         did(deed);
         return nodes.get(node);
+    }
+
+    /** Whether each node has had a replica of all data so far. */
+    boolean hasAllEverywhere() {
+        return !deeds.containsKey(Deed.DIVIDE)
+                || nodes.get(NODES).process == null && nodes.stream().allMatch(node -> node.losses.get() == 0);
     }
 
     /** The nodes that are to run. */

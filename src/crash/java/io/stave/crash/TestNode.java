@@ -103,6 +103,15 @@ final class TestNode {
         return file == null ? "" : file.self().toString();
     }
 
+    /** Whether it has got the data of its cluster, or has founded that. */
+    boolean hasData() throws IOException {
+        try (Stream<Path> snapshots = Files.list(NodeDirectory.of(data()).resolve("snapshots"))) {
+            return snapshots.anyMatch(one -> one.getFileName().toString().startsWith("snapshot_"));
+        } catch (NoSuchFileException e) {
+            return false;
+        }
+    }
+
     boolean hasSaid(String text) {
         Jvm last = process;
         return last != null && last.output().contains(text);
