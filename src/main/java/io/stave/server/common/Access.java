@@ -151,6 +151,11 @@ public final class Access {
         }
     }
 
+    /** Refuses lines of which one is neither a token nor a comment. */
+    void requireTokens(List<String> lines) throws IOException {
+        List<Token> unused = tokens(lines);
+    }
+
     private List<Token> tokens(List<String> lines) throws IOException {
         List<Token> found = new ArrayList<>();
         for (int i = 0; i < lines.size(); i++) {
@@ -298,7 +303,7 @@ public final class Access {
         change(file, lines -> {
             List<String> fewer = new ArrayList<>();
             List<String> marks = new ArrayList<>();
-            List<Token> unused = tokens(lines); // fails if there is a line that is none
+            requireTokens(lines);
             for (String line : lines) {
                 Token token = token(line);
                 if (token != null && token.grant.name().equals(name)) {

@@ -103,14 +103,25 @@ public final class SharedTokens {
     private static List<String> lines(@Nullable Value common) {
         return common == null
                 ? List.of()
-                : new String(common.bytes(), StandardCharsets.UTF_8).lines().toList();
+                : filled(new String(common.bytes(), StandardCharsets.UTF_8)
+                        .lines()
+                        .toList());
+    }
+
+    private static List<String> lines(Path file) throws IOException {
+        return filled(Access.lines(file));
+    }
+
+    /** An empty last line would not survive the way through the cluster, and so look new for ever. */
+    private static List<String> filled(List<String> lines) {
+        return lines.stream().filter(line -> !line.isBlank()).toList();
     }
 
     /** Whether nothing has changed, here or elsewhere. */
     private boolean isSettled(@Nullable Value common) {
         try {
-            List<String> before = Access.lines(lastCommon);
-            return before.equals(lines(common)) && before.equals(Access.lines(file));
+            List<String> before = lines(lastCommon);
+            return before.equals(lines(common)) && before.equals(lines(file));
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }
@@ -119,11 +130,12 @@ public final class SharedTokens {
     private CompletableFuture<@Nullable Void> exchange(@Nullable Value common) {
         try {
             List<String> theirs = lines(common);
-            List<String> before = Access.lines(lastCommon);
+            List<String> before = lines(lastCommon);
             if (!before.isEmpty()) {
                 Access.requireWhole(file); // else all nodes would forget their tokens
             }
-            List<String> own = Access.lines(file);
+            List<String> own = lines(file);
+            access.requireTokens(own); // else no node would start with them
             List<String> merged = new ArrayList<>(theirs);
             merged.removeIf(line -> before.contains(line) && !own.contains(line));
             own.stream()
@@ -147,9 +159,10 @@ public final class SharedTokens {
 
     private void take(List<String> common, List<String> own, List<String> before) throws IOException {
         if (!common.equals(own)) {
-            Access.change(file, now -> now.equals(own) ? common : now); // What was made meanwhile is exchanged next.
+            Access.change(file, now -> filled(now).equals(own) ? common : now);
         }
-        if (!common.equals(before)) {
+        // If the file was changed meanwhile, it has not got them, and all is exchanged again.
+        if (!common.equals(before) && common.equals(lines(file))) {
             Access.write(common, lastCommon);
         }
     }

@@ -187,7 +187,32 @@ class SharedTokensTest {
                 assertFalse(access.create(new Grant("other", Right.READ, null)).isEmpty());
             }
             exchange.join();
-            assertEquals("other", access.grants().get(0).name());
+            exchange(new SharedTokens(common, access, second));
+            assertEquals(
+                    List.of("one", "other"),
+                    access.grants().stream().map(Grant::name).toList());
+        }
+    }
+
+    @Test
+    void whatAnEditorLeavesHoldsUpNoOtherNode() throws IOException {
+        Path first = node("first");
+        Path second = node("second");
+        String secret = new Access(first).create(new Grant("shop", Right.READ, null));
+        try (LocalStore common = LocalStore.open(directory.resolve("store"), Durability.OS, Map.of())) {
+            SharedTokens ofFirst = new SharedTokens(common, new Access(first), first);
+            SharedTokens ofSecond = new SharedTokens(common, new Access(second), second);
+            exchange(ofFirst, ofSecond);
+            String right = Files.readString(Access.file(first));
+            Files.writeString(Access.file(first), right + "mistyped\n");
+            exchange(ofFirst, ofSecond);
+            assertEquals("shop", new Access(second).of(secret).name());
+
+            Files.writeString(Access.file(first), right + "\n");
+            exchange(ofFirst);
+            assertTrue(new Access(second).delete("shop"));
+            exchange(ofSecond, ofFirst);
+            assertEquals(List.of(), new Access(first).grants());
         }
     }
 
