@@ -412,6 +412,7 @@ public final class Replica extends ReplicaReads implements AutoCloseable {
         store.close();
         exchange.run();
         store = openStore();
+        changes.committed(0, state.version(), null);
     }
 
     /** Opens the store again after it has stopped: only that tells what is on the disk. */

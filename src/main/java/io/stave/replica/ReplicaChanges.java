@@ -376,8 +376,8 @@ public final class ReplicaChanges {
     /**
      * The data has come from one version to another.
      *
-     * @param changes null if nobody wanted to know them; the first reader may have come since, and finds them on the
-     *     disk
+     * @param changes null if they are not known here: the data was replaced, or the first reader has only just come.
+     *     They are on the disk
      */
     void committed(long before, long version, @Nullable List<KeyChange> changes) {
         if (!remembers) {

@@ -29,8 +29,12 @@ final class StoredChanges {
     private @Nullable Found put;
     private @Nullable Found note;
 
-    /** A change, and the sequence of the record that says so. */
-    private record Found(long sequence, KeyChange change) {}
+    /**
+     * A change, and the sequence of the record that says so.
+     *
+     * @param from when it takes place: the note of a value that expires stands for a delete from then on
+     */
+    private record Found(long sequence, KeyChange change, long from) {}
 
     /**
      * Begins behind a version of the log.
@@ -65,13 +69,17 @@ final class StoredChanges {
         long bytes = 0;
         while (true) {
             put = put == null ? nextPut() : put;
-            note = note == null ? nextNote(now) : note;
+            note = note == null ? nextNote() : note;
             // By the store's sequence, for the log has one version for all of a transaction.
             boolean isPut = note == null || put != null && put.sequence < note.sequence;
             Found found = isPut ? put : note;
             if (found == null || found.change.place() > applied) {
                 reached = Math.max(reached, applied);
                 return;
+            }
+            if (found.from > now) { // Not sooner than at its turn: until then a merge may have dropped the value.
+                note = null;
+                continue;
             }
             if ((into.size() >= limit || bytes > Watchers.MOST_BYTES) && found.change.place() > last) {
                 reached = last;
@@ -97,35 +105,32 @@ final class StoredChanges {
                 if (value.version() > reached) {
                     return new Found(
                             change.version(),
-                            new KeyChange(key, value.version(), value.version(), false, value.expiry()));
+                            new KeyChange(key, value.version(), value.version(), false, value.expiry()),
+                            0);
                 }
             }
         }
         return null;
     }
 
-    private @Nullable Found nextNote(long now) {
+    private @Nullable Found nextNote() {
         for (Change change = notes.next(Duration.ZERO); change != null; change = notes.next(Duration.ZERO)) {
             byte[] stored = change.value();
             if (stored != null) {
                 Value value = StoredForm.decode(ByteBuffer.wrap(stored), change.version());
-                if (value.version() > reached && isAbsent(value, now)) {
+                long from = value.bytes().length == 0
+                        ? 0
+                        : ByteBuffer.wrap(value.bytes()).getLong();
+                if (value.version() > reached && (value.bytes().length == 0 || from != Value.NEVER)) {
                     Key key = Key.ofStored(change.key()).subject();
                     return new Found(
-                            change.version(), new KeyChange(key, value.version(), value.version(), true, Value.NEVER));
+                            change.version(),
+                            new KeyChange(key, value.version(), value.version(), true, Value.NEVER),
+                            from);
                 }
             }
         }
         return null;
-    }
-
-    /** What {@link #absentFrom} has written, read. */
-    private static boolean isAbsent(Value note, long now) {
-        if (note.bytes().length == 0) {
-            return true;
-        }
-        long from = ByteBuffer.wrap(note.bytes()).getLong();
-        return from != Value.NEVER && from <= now;
     }
 
     /** What a note says of a key that was written: when it is absent, unless it is written again. */

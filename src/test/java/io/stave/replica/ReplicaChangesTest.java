@@ -129,12 +129,59 @@ class ReplicaChangesTest {
         try (Replica replica = new Replica(watched, unused -> new CompletableFuture<>(), Runnable::run, Map.of())) {
             append(ReplicaChanges.mark());
             catchUp(replica, 1, random);
-            append(Transaction.of(new Put(key(1), new byte[1], null, Value.NEVER, Condition.NONE, false)));
+            put(1, Value.NEVER);
             meanwhile.set(() -> assertEquals(1, find(replica, -1, 1).reached()));
             catchUp(replica, 2, random);
-            assertEquals(
-                    List.of(key(1)),
-                    find(replica, 1, 10).changes().stream().map(KeyChange::key).toList());
+            assertEquals(List.of(key(1)), keys(find(replica, 1, 10)));
+        }
+    }
+
+    private void put(int key, long expiry) {
+        append(Transaction.of(new Put(key(key), new byte[1], null, expiry, Condition.NONE, false)));
+    }
+
+    private static List<Key> keys(Found found) {
+        return found.changes().stream().map(KeyChange::key).toList();
+    }
+
+    /** Else the reader would keep the value that the key had before. */
+    @Test
+    void aValueIsShownAsDeletedThatExpiresBetweenTwoPages() {
+        Random random = new Random(1);
+        try (Replica replica = open(next())) {
+            append(ReplicaChanges.mark());
+            for (int key = 0; key < 4; key++) {
+                put(key, key < 3 ? Value.NEVER : Command.in(1_000));
+            }
+            catchUp(replica, log.size(), random);
+            Found first = find(replica, 1, 1);
+            assertEquals(List.of(key(0)), keys(first));
+            time += TimeUnit.HOURS.toMillis(3);
+            put(4, Value.NEVER);
+            catchUp(replica, log.size(), random);
+            replica.store().merge();
+            assertTrue(keys(find(replica, first.reached(), 10)).contains(key(3)));
+        }
+    }
+
+    @Test
+    void whatComesWithASnapshotIsShownThoughNothingFollowsIt() {
+        Random random = new Random(1);
+        Path own = next();
+        Path other = next();
+        append(ReplicaChanges.mark());
+        put(1, Value.NEVER);
+        try (Replica leader = open(other)) {
+            catchUp(leader, 2, random);
+        }
+        try (Replica replica = open(own)) {
+            assertEquals(0, find(replica, -1, 1).reached());
+            catchUp(replica, 1, random);
+            replica.replace(() -> {
+                assertTrue(own.toFile().renameTo(next().toFile()));
+                assertTrue(other.toFile().renameTo(own.toFile()));
+            });
+            assertEquals(List.of(key(1)), keys(find(replica, 1, 10)));
         }
     }
 
