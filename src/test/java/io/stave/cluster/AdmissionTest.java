@@ -15,6 +15,8 @@ import io.stave.cluster.handoff.HandOffDelivery;
 import io.stave.cluster.members.Invitation;
 import io.stave.cluster.members.Members;
 import io.stave.cluster.members.Membership;
+import io.stave.cluster.node.NodeDirectory;
+import io.stave.cluster.node.NodeFile;
 import io.stave.cluster.wire.Control;
 import io.stave.cluster.wire.Fields;
 import io.stave.cluster.wire.Network;
@@ -97,6 +99,37 @@ class AdmissionTest {
                 ClusterClient client = new ClusterClient(joining)) {
             assertEquals(1, alone.members().size(), "it knows of itself alone");
             assertFalse(client.hasLeft(founder));
+        }
+    }
+
+    /** As one that was killed after the others had taken it in, and before it had noted that. */
+    @Test
+    void aNodeThatWasRemovedWhileItJoinedStaysOut() throws Exception {
+        Path first = directory.resolve("first");
+        Path second = directory.resolve("second");
+        String secret = Founding.found(first, "127.0.0.1:" + NetworkTest.freePort());
+        try (ReplicatedStore founder = ReplicatedStore.open(first, Map.of());
+                ClusterClient client = new ClusterClient(first)) {
+            Founding.join(second, secret, "127.0.0.1:" + NetworkTest.freePort());
+            NodeFile joining = NodeFile.read(NodeDirectory.of(second));
+            try (ReplicatedStore other = ReplicatedStore.open(second, Map.of())) {
+                TestNodes.until(() -> other.health().ready());
+                TestNodes.until(() -> isRemoved(client, TestNodes.address(other)));
+            }
+            joining.write(NodeDirectory.of(second));
+            try (ReplicatedStore other = ReplicatedStore.open(second, Map.of())) {
+                TestNodes.until(() ->
+                        other.health().ready() || other.health().problems().contains(NodeFile.State.REMOVED.reason()));
+                assertEquals(1, founder.member().members().size());
+            }
+        }
+    }
+
+    private static boolean isRemoved(ClusterClient client, String node) {
+        try {
+            return client.hasLeft(node) || client.remove(node);
+        } catch (ServiceException e) {
+            return false; // The leader changes.
         }
     }
 

@@ -4,6 +4,7 @@ import com.alipay.sofa.jraft.entity.PeerId;
 import com.google.protobuf.Struct;
 import io.stave.cluster.control.ClusterState.Joining;
 import io.stave.cluster.group.Forms;
+import io.stave.cluster.group.GroupContext;
 import io.stave.cluster.group.Member;
 import io.stave.cluster.members.Invitation;
 import io.stave.cluster.members.Members;
@@ -16,8 +17,11 @@ import io.stave.cluster.route.Shards;
 import io.stave.cluster.wire.Authority;
 import io.stave.cluster.wire.Control;
 import io.stave.cluster.wire.Fields;
+import io.stave.service.Command.Put;
+import io.stave.service.Key;
 import io.stave.service.ServiceException;
 import io.stave.service.ServiceException.Reason;
+import io.stave.service.Transaction;
 import java.lang.System.Logger;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -134,6 +138,9 @@ public final class Admission {
         }
         FormAgreement.check(forms, request);
         List<PeerId> members = members();
+        if (member.get().replica().get(removal(peer)) != null) {
+            return CompletableFuture.completedFuture(Fields.of("member", false, "removed", !members.contains(peer)));
+        }
         Optional<PeerId> before = members.stream()
                 .filter(other -> other.getEndpoint().equals(peer.getEndpoint()) && !other.equals(peer))
                 .findFirst();
@@ -201,7 +208,21 @@ public final class Admission {
     private CompletableFuture<Struct> remove(Struct request) {
         PeerId removed = named(request);
         Wishes.requireOthers(controller.state(), removed);
+        return new RunningCluster(shards, control)
+                .execute(GroupContext.HOME, Transaction.of(new Put(removal(removed), new byte[0])))
+                .thenComposeAsync(
+                        noted -> takeOut(removed, request),
+                        shards.home().context().node().workers());
+    }
+
+    /** This record says that a node is to leave. One that has not noted yet that it is in would ask again. */
+    private static Key removal(PeerId node) {
+        return Key.ofServers("removed/" + node);
+    }
+
+    private CompletableFuture<Struct> takeOut(PeerId removed, Struct request) {
         if (isDivided()) {
+            controller.applicants().giveUp(removed);
             return leave(removed);
         }
         return remove(removed, " is removed from the cluster").thenCompose(done -> {

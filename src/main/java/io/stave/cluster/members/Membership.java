@@ -113,16 +113,18 @@ public final class Membership {
         if (now.state() == State.JOINING && member.get().leads() && known().equals(List.of(now.self()))) {
             remember(file -> file.with(known(), State.MEMBER)); // Nobody else is left who could say so.
         } else if (now.state() == State.JOINING) {
-            ask(ADD, isIn -> {
-                if (isIn) {
+            ask(ADD, answer -> {
+                if (Fields.isTrue(answer, "removed")) {
+                    leave();
+                } else if (Fields.isTrue(answer, "member")) {
                     LOG.log(Level.INFO, "this node is a member of the cluster now");
                     remember(file -> file.with(known(), State.MEMBER));
                 }
             });
         } else if (secondsAlone >= PATIENCE) {
             secondsAlone = 0;
-            ask(IS_MEMBER, isIn -> {
-                if (!isIn) {
+            ask(IS_MEMBER, answer -> {
+                if (!Fields.isTrue(answer, "member")) {
                     leave();
                 }
             });
@@ -152,7 +154,7 @@ public final class Membership {
     }
 
     /** Asks one of the others after the other about this node. */
-    private void ask(String question, Consumer<Boolean> then) {
+    private void ask(String question, Consumer<Struct> then) {
         // Those of whom a new node has heard first may have left since.
         List<PeerId> others = Stream.concat(file.members().stream(), known().stream())
                 .filter(other -> !other.getEndpoint().equals(file.self().getEndpoint()))
@@ -171,7 +173,7 @@ public final class Membership {
                 .whenCompleteAsync(
                         (answer, failure) -> {
                             if (answer != null) {
-                                then.accept(Fields.isTrue(answer, "member"));
+                                then.accept(answer);
                             } else {
                                 complain(String.valueOf(failure.getMessage()));
                             }
