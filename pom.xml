@@ -1072,6 +1072,7 @@
               <forkedProcessTimeoutInSeconds>${stave.test.seconds}</forkedProcessTimeoutInSeconds>
               <systemPropertyVariables>
                 <jqwik.tries.default>${jqwik.tries.default}</jqwik.tries.default>
+                <stave.test.fork>0${surefire.forkNumber}</stave.test.fork>
               </systemPropertyVariables>
               <includes>
                 <include>**/*Test.java</include>

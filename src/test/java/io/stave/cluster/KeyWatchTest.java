@@ -53,7 +53,7 @@ class KeyWatchTest extends TestNodes {
         nodes.remove(first);
         first.close();
         assertEquals(11, run(0, new Add(key("counter"), 1)));
-        nanosAhead += TimeUnit.HOURS.toNanos(3);
+        letPass(3);
         until(() -> expired.contains(key("last")));
         assertEquals(List.of(key("before anybody listened"), key("last")), expired);
     }

@@ -79,10 +79,17 @@ public class NetworkTest {
     private static final Authority AUTHORITY = Authority.create();
     private static final Identity NODE = AUTHORITY.issue("127.0.0.1");
 
+    /** JVMs that run tests side by side have ports of their own, for one looks free while its node restarts. */
+    private static final int PORTS_OF_A_FORK = 4_000;
+
+    private static final int FIRST_PORT = 15_000 + Integer.getInteger("stave.test.fork", 0) % 4 * PORTS_OF_A_FORK;
+    private static final AtomicInteger PORTS =
+            new AtomicInteger(ThreadLocalRandom.current().nextInt(PORTS_OF_A_FORK));
+
     /** Below those that connections are given: a node that is opened again wants its port back. */
     public static int freePort() {
         while (true) {
-            int port = ThreadLocalRandom.current().nextInt(15_000, 32_000);
+            int port = FIRST_PORT + PORTS.getAndIncrement() % PORTS_OF_A_FORK;
             try (ServerSocket socket = new ServerSocket(port, 1, InetAddress.getLoopbackAddress())) {
                 return socket.getLocalPort();
             } catch (IOException e) {

@@ -123,7 +123,7 @@ class SingleNodeTest extends TestNodes {
     void transactionsDoNotReadWhatHasExpiredThoughNobodyWrites() {
         until(() -> nodes.get(0).takesHandOffs()); // Then lifetimes are in the log.
         put("lock", Command.in(HOUR));
-        nanosAhead += TimeUnit.HOURS.toNanos(2);
+        letPass(2);
         Transaction read = Transaction.of(new Command.Get(key("lock")));
         Outcome outcome = nodes.get(0).execute(read, Consistency.QUORUM).join();
         assertEquals(Status.ABSENT, outcome.result().status());

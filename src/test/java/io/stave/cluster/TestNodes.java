@@ -3,6 +3,7 @@ package io.stave.cluster;
 import static java.nio.charset.StandardCharsets.US_ASCII;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.stave.cluster.group.GroupContext;
 import io.stave.cluster.machine.Machine;
 import io.stave.cluster.route.ShardMap.Part;
 import io.stave.service.Command;
@@ -160,8 +161,20 @@ public abstract class TestNodes {
     }
 
     ReplicatedStore leader() {
-        until(() -> nodes.stream().anyMatch(node -> node.member().leads()));
-        return nodes.stream().filter(node -> node.member().leads()).findFirst().orElseThrow();
+        List<ReplicatedStore> found = new ArrayList<>();
+        until(() -> found.addAll(
+                nodes.stream().filter(node -> node.member().leads()).toList()));
+        return found.get(0);
+    }
+
+    /** Has the time of the log go on. It leaves out what passes while a write is under way, as one may be by itself. */
+    void letPass(long hours) {
+        long due = leader().shards().logTime(GroupContext.HOME) + TimeUnit.HOURS.toMillis(hours) * 9 / 10;
+        until(() -> {
+            boolean isOver = leader().shards().logTime(GroupContext.HOME) >= due;
+            nanosAhead += isOver ? 0 : TimeUnit.HOURS.toNanos(hours);
+            return isOver;
+        });
     }
 
     /** Waits until all nodes know that so many do not answer. */

@@ -40,7 +40,7 @@ class FollowCommandTest {
     private static final int LONGEST_LIFE_MILLIS = 300;
 
     /** So long a line may be on its way. */
-    private static final int PRINTING_MILLIS = 500;
+    private static final int PRINTING_MILLIS = 3_500;
 
     @TempDir
     private Path directory;

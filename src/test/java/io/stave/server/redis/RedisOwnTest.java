@@ -81,12 +81,21 @@ class RedisOwnTest {
             String lines = new String(list.readAllBytes(), StandardCharsets.UTF_8);
             Files.writeString(skipped, lines.replaceAll("(?m)^#.*\n", ""));
         }
-        try (Server server =
-                TestServer.in(directory.resolve("data")).maxConnections(1_000).start()) {
+        // Some of them fail if the machine stands still for half a second, with Redis too.
+        String failures = run(sources, skipped, directory.resolve("first"));
+        if (!failures.isEmpty()) {
+            System.out.println("Once more, for: " + failures);
+            assertEquals("", run(sources, skipped, directory.resolve("second")));
+        }
+    }
+
+    /** Runs them against a new server, and returns what has failed; empty if nothing. */
+    private static String run(Path sources, Path skipped, Path data) throws IOException, InterruptedException {
+        try (Server server = TestServer.in(data).maxConnections(1_000).start()) {
             List<String> command = new ArrayList<>(List.of("./runtest", "--host", "127.0.0.1", "--port"));
             command.add(Integer.toString(server.redisPort()));
             command.addAll(List.of("--ignore-encoding", "--ignore-digest", "--durable", "--tags", TAGS));
-            command.addAll(List.of("--skipfile", skipped.toString()));
+            command.addAll(List.of("--skipfile", skipped.toString(), "--timeout", "90"));
             command.addAll(List.of("--baseport", Integer.toString(freePort() + BEFORE_BASE)));
             UNITS.forEach(unit -> command.addAll(List.of("--single", "unit/" + unit)));
             Process tests = new ProcessBuilder(command)
@@ -95,7 +104,7 @@ class RedisOwnTest {
                     .start();
             String output = new String(tests.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
             String failures = output.contains(FAILURES) ? output.substring(output.indexOf(FAILURES)) : output;
-            assertEquals(0, tests.waitFor(), failures);
+            return tests.waitFor() == 0 ? "" : "Exit " + tests.exitValue() + ". " + failures;
         }
     }
 

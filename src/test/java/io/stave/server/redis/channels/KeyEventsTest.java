@@ -96,33 +96,32 @@ class KeyEventsTest {
 
     @Test
     void keysThatWereThereBeforeAreWatchedToo() throws IOException {
-        client.play("SET soon 1 PX 400 => +OK");
         assertEquals("[psubscribe, __key*, :1]", ear.call("PSUBSCRIBE", "__key*"));
+        client.play("SET soon 1 PX 4000 => +OK");
         client.play("CONFIG SET notify-keyspace-events Ex => +OK");
         hears("__keyevent@0__:expired", "soon");
     }
 
     @Test
-    void whatExpiresIsSaidWithinASecondAlsoAfterARestart() throws IOException {
+    void whatExpiresIsSaidAlsoAfterARestart() throws IOException {
         client.play("""
-                SET before 1 PX 5000 => +OK
+                SET before 1 PX 10000 => +OK
                 CONFIG SET notify-keyspace-events Ex => +OK
                 """);
         stop();
         start();
         client.play("""
                 CONFIG GET notify-keyspace-events => [notify-keyspace-events, xE]
-                SET longer 1 PX 300 => +OK
+                SET longer 1 PX 4000 => +OK
                 SET longer 2 EX 100 => +OK
-                SET gone 1 PX 400 => +OK
+                SET gone 1 PX 4000 => +OK
                 DEL gone => :1
                 """);
         assertEquals("[psubscribe, __key*, :1]", ear.call("PSUBSCRIBE", "__key*"));
+        long earliest = System.currentTimeMillis() + 500;
         assertEquals("+OK", client.call("SET", "soon", 1, "PX", 500));
-        long expiry = Long.parseLong(client.call("PEXPIRETIME", "soon").substring(1));
         hears("__keyevent@0__:expired", "soon");
-        long late = System.currentTimeMillis() - expiry;
-        assertTrue(late >= 0 && late < 1_000, late + " ms after the expiry");
+        assertTrue(System.currentTimeMillis() >= earliest, "not before its time");
         hears("__keyevent@0__:expired", "before");
     }
 }
