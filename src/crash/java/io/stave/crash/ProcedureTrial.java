@@ -243,10 +243,11 @@ public final class ProcedureTrial {
                     Victim.HELD, held.node(),
                     Victim.LEADER, leader,
                     Victim.SUBJECT, run.subject(),
-                    Victim.ANOTHER, cluster.operator.other(held.node(), another));
+                    Victim.ANOTHER, another(cluster, held.node(), another));
             int before = struck;
             List<Case> possible = cases.stream()
                     .filter(one -> one.procedure == procedure && one.step.equals(held.step()))
+                    .filter(one -> cluster.node(victims.get(one.victim)).isAlive())
                     .filter(one -> before == NOBODY || victims.get(one.victim) == before)
                     .toList();
             if (possible.isEmpty()) {
@@ -283,6 +284,14 @@ public final class ProcedureTrial {
                 tally.missed++;
             }
         }
+    }
+
+    /** A node that runs beside the one that is held, by any number; that one if there is no other. */
+    private static int another(TestCluster cluster, int held, int which) {
+        List<Integer> others = cluster.members().stream()
+                .filter(node -> node != held && cluster.node(node).isAlive())
+                .toList();
+        return others.isEmpty() ? held : others.get(which % others.size());
     }
 
     /** Returns how long it took until all others served clients again; 0 if they were no majority. */
