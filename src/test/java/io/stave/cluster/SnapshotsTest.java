@@ -1,11 +1,20 @@
 package io.stave.cluster;
 
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.alipay.sofa.jraft.Node;
 import com.alipay.sofa.jraft.NodeManager;
+import io.stave.cluster.node.NodeDirectory;
 import io.stave.service.Command.Add;
+import io.stave.service.Command.Put;
 import io.stave.service.Key;
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.DirectoryStream;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -20,6 +29,44 @@ class SnapshotsTest extends TestNodes {
         CompletableFuture<Boolean> answer = new CompletableFuture<>();
         engine.snapshot(status -> answer.complete(status.isOk()));
         return answer.join();
+    }
+
+    /** A backup had verified the segment before. Who got it would never start again. */
+    @Test
+    void noSnapshotIsMadeOfADamagedSegment() throws Exception {
+        beginAnew();
+        byte[] value = "what a disk is going to change".getBytes(StandardCharsets.US_ASCII);
+        run(0, new Put(key("k"), value));
+        nodes.get(0).member().files().copyTo(directory.resolve("backup"));
+        assertTrue(damage(value), "the value is in a segment");
+        assertFalse(snapshot(nodes.get(0)));
+        assertTrue(nodes.get(0).members().get(0).problem().contains("damaged"));
+    }
+
+    /** Changes the first byte of a value in the files of the backup, which it shares with the node. */
+    private boolean damage(byte[] value) throws IOException {
+        try (DirectoryStream<Path> segments = Files.newDirectoryStream(directory.resolve("backup"), "*.seg")) {
+            for (Path segment : segments) {
+                byte[] bytes = Files.readAllBytes(segment);
+                int place = new String(bytes, StandardCharsets.ISO_8859_1)
+                        .indexOf(new String(value, StandardCharsets.ISO_8859_1));
+                if (place >= 0) {
+                    bytes[place]++;
+                    Files.write(segment, bytes, StandardOpenOption.WRITE);
+                    return true;
+                }
+            }
+        }
+        return false;
+    }
+
+    @Test
+    void whatACrashHasLeftOfTheDataBeforeASnapshotIsDeleted() throws Exception {
+        beginAnew();
+        Path old = Files.createDirectory(
+                NodeDirectory.of(directory.resolve("node0")).resolve("data.old"));
+        restart(0);
+        assertFalse(Files.exists(old));
     }
 
     /** Its data is another store by then than the one that it has copied before. */

@@ -4,6 +4,7 @@ import com.alipay.sofa.jraft.entity.PeerId;
 import io.stave.cluster.machine.Space;
 import java.nio.file.Path;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.concurrent.atomic.AtomicReference;
 
 /**
  * What a node has for one group of replicas from its start to its end, however often its {@link Member} is started.
@@ -13,6 +14,7 @@ import java.util.concurrent.atomic.AtomicLong;
  * @param self by what name the others in the group know this node
  * @param clock by which the group's keys expire
  * @param snapshots how many were taken to shorten the log
+ * @param damage what the disk has returned damaged of the replica or its snapshot; empty if nothing
  * @param divided called when the group has given slots away, on the thread that applies the log
  */
 public record GroupContext(
@@ -25,6 +27,7 @@ public record GroupContext(
         Space space,
         Comparison comparison,
         AtomicLong snapshots,
+        AtomicReference<String> damage,
         Runnable divided) {
 
     /** The group of all nodes. It has all data, or if there are shards, what the nodes have to know in common. */
@@ -41,6 +44,7 @@ public record GroupContext(
                 new Space(node.machine()),
                 new Comparison(),
                 new AtomicLong(),
+                new AtomicReference<>(""),
                 divided);
     }
 
@@ -53,6 +57,10 @@ public record GroupContext(
         if (millis != 0 && leader.equals(leadership.leader())) {
             clock.heard(millis); // and not ahead of it, however long the answer took
         }
+    }
+
+    public void damaged(String what) {
+        damage.set("its disk has returned damaged data: " + what);
     }
 
     /** The name by which the engine knows the group. */

@@ -102,7 +102,11 @@ public final class MemberOptions extends NodeOptions {
             @Override
             public SnapshotStorage createSnapshotStorage(NodeOptions unused) {
                 return new ReplicaSnapshots(
-                        Path.of(snapshots(root)), context.node().pace(), raft);
+                        Path.of(snapshots(root)),
+                        context.node().pace(),
+                        raft,
+                        context.node().workers(),
+                        context::damaged);
             }
         });
         // The members are in the log or a snapshot. A node that has lost its disk has none, and votes on nothing.

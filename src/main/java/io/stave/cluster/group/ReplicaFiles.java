@@ -7,6 +7,7 @@ import java.nio.file.DirectoryStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Set;
+import java.util.function.Predicate;
 
 /**
  * Copies of a replica's data, which share its files: segments and hints never change. A checkpoint is kept for this and
@@ -32,6 +33,24 @@ public final class ReplicaFiles {
         Path checkpoint = root.resolve(SOURCE);
         var unused = replica.checkpoint(checkpoint);
         link(checkpoint, into);
+    }
+
+    /**
+     * The same, but the records of a segment are verified again unless it is vouched for: it may have been damaged
+     * since it came into the checkpoint.
+     */
+    synchronized void copyTo(Path into, Predicate<Path> isVouchedFor) throws IOException {
+        Path checkpoint = root.resolve(SOURCE);
+        if (Files.exists(checkpoint)) {
+            try (DirectoryStream<Path> segments = Files.newDirectoryStream(checkpoint, "*.seg")) {
+                for (Path segment : segments) {
+                    if (!isVouchedFor.test(segment)) {
+                        Files.delete(segment);
+                    }
+                }
+            }
+        }
+        copyTo(into);
     }
 
     /** Gives the files of a store that nobody writes second names in another directory. */

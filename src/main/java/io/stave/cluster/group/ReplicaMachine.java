@@ -42,6 +42,9 @@ public final class ReplicaMachine extends StateMachineAdapter {
     /** Where the checkpoint lies in a snapshot, beside the engine's own file. */
     private static final String CHECKPOINT = "data";
 
+    /** Where the data lies for a moment when that of a snapshot has taken its place. */
+    private static final String OLD = "data.old";
+
     private final GroupContext context;
     private final Replica replica;
     private final Path root;
@@ -200,12 +203,16 @@ public final class ReplicaMachine extends StateMachineAdapter {
     /** It may be ahead of the snapshot's index, for it says itself how far it is applied. */
     private Status save(SnapshotWriter writer) {
         try {
-            files.copyTo(Path.of(writer.getPath(), CHECKPOINT));
+            // The digest of a damaged segment would have other nodes take it.
+            files.copyTo(Path.of(writer.getPath(), CHECKPOINT), ReplicaSnapshots.described(writer));
             ReplicaSnapshots.describe(writer, CHECKPOINT);
             long unusedCount = context.snapshots().incrementAndGet();
             hasCopy = false;
             return Status.OK();
         } catch (IOException | RuntimeException e) {
+            if (e instanceof ServiceException refusal && refusal.reason() == ServiceException.Reason.DAMAGED) {
+                context.damaged(String.valueOf(e.getMessage()));
+            }
             return failed("no snapshot was taken", e);
         }
     }
@@ -237,6 +244,7 @@ public final class ReplicaMachine extends StateMachineAdapter {
             SnapshotMeta meta = (SnapshotMeta) reader.load();
             LogId last = new LogId(meta.getLastIncludedIndex(), meta.getLastIncludedTerm());
             takeOver(last, () -> exchange(Path.of(reader.getPath(), CHECKPOINT)));
+            Directories.delete(root.resolve(OLD)); // also what a crash has left of the last time
             if (started) {
                 hasCopy = true;
                 // The engine forgets it, and would keep these files until the next start.
@@ -272,7 +280,7 @@ public final class ReplicaMachine extends StateMachineAdapter {
     private void exchange(Path checkpoint) {
         Path data = data(root);
         Path next = root.resolve("data.next");
-        Path old = root.resolve("data.old");
+        Path old = root.resolve(OLD);
         try {
             Directories.delete(next);
             Directories.delete(old);
@@ -280,7 +288,6 @@ public final class ReplicaMachine extends StateMachineAdapter {
             Files.move(data, old);
             Files.move(next, data);
             Directories.force(root);
-            Directories.delete(old);
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }

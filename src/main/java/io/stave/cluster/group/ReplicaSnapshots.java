@@ -27,7 +27,11 @@ import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
+import java.util.concurrent.Executor;
+import java.util.function.Consumer;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -40,22 +44,33 @@ final class ReplicaSnapshots extends LocalSnapshotStorage {
 
     private static final String ARRIVING = "arriving_";
 
+    /** A snapshot is opened for each transfer. One that takes so many may be damaged. */
+    static final int SUSPECT_OPENINGS = 8;
+
     private final Path directory;
     private final SnapshotThrottle pace;
+    private final Executor workers;
+    private final Consumer<String> damaged;
 
     // Guarded by this.
     private String transfer = "";
     private String ended = "";
+    private String opened = "";
+    private int openings;
 
     /**
      * Creates it.
      *
      * @param pace how fast data comes and goes
+     * @param damaged hears of a file of this node's snapshot that has changed
      */
-    ReplicaSnapshots(Path directory, SnapshotThrottle pace, RaftOptions options) {
+    ReplicaSnapshots(
+            Path directory, SnapshotThrottle pace, RaftOptions options, Executor workers, Consumer<String> damaged) {
         super(directory.toString(), null, options);
         this.directory = directory;
         this.pace = pace;
+        this.workers = workers;
+        this.damaged = damaged;
     }
 
     SnapshotThrottle pace() {
@@ -67,6 +82,39 @@ final class ReplicaSnapshots extends LocalSnapshotStorage {
         boolean done = super.init(unused);
         forgetArriving(getLastSnapshotIndex());
         return done;
+    }
+
+    /** Who gets a damaged file refuses it without a word, and the engine would send it for ever. */
+    @Override
+    public @Nullable SnapshotReader open() {
+        SnapshotReader reader = super.open();
+        if (reader != null && isSuspect(reader.getPath())) {
+            workers.execute(this::verify);
+        }
+        return reader;
+    }
+
+    private synchronized boolean isSuspect(String snapshot) {
+        openings = snapshot.equals(opened) ? openings + 1 : 1;
+        opened = snapshot;
+        return openings >= SUSPECT_OPENINGS && Integer.bitCount(openings) == 1;
+    }
+
+    private void verify() {
+        try (SnapshotReader last = super.open()) {
+            for (String name : last == null ? Set.<String>of() : last.listFiles()) {
+                Path file = Path.of(last.getPath(), name);
+                Optional<FileDigest> digest = FileDigest.parse(((LocalFileMeta) last.getFileMeta(name)).getChecksum());
+                if (digest.isPresent()
+                        && !digest.get().content().equals(FileDigest.of(file).content())) {
+                    LOG.log(Level.ERROR, file + " has changed on the disk, and other nodes cannot get it");
+                    damaged.accept(file + " has changed");
+                    return;
+                }
+            }
+        } catch (IOException e) {
+            LOG.log(Level.WARNING, "the snapshot in " + directory + " cannot be read: " + e);
+        }
     }
 
     /** Begins a snapshot of this node's own data. */
@@ -193,6 +241,18 @@ final class ReplicaSnapshots extends LocalSnapshotStorage {
                 }
             }
         }
+    }
+
+    /** Says whether an earlier snapshot than the one that is begun has the digest of a file. */
+    static Predicate<Path> described(SnapshotWriter writer) throws IOException {
+        Set<Object> known = known(Path.of(writer.getPath()).resolveSibling("")).keySet();
+        return file -> {
+            try {
+                return known.contains(key(file));
+            } catch (IOException e) {
+                return false;
+            }
+        };
     }
 
     /** The files of earlier snapshots. They share most with a new one, which need not be read again. */

@@ -19,6 +19,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
 import java.util.concurrent.TimeUnit;
 
 /**
@@ -45,14 +46,11 @@ public final class Supervisor implements AutoCloseable {
     private final StoreListener stores = new StoreListener() {
         @Override
         public void corrupted(CorruptionException met) {
-            damage = "its disk has returned damaged data: " + met.getMessage();
+            context.damaged(String.valueOf(met.getMessage()));
         }
     };
 
     private volatile Member member;
-
-    /** What the disk has returned damaged; empty if nothing. */
-    private volatile String damage = "";
 
     /** Why this node was stopped for good; empty if it was not. */
     private volatile String verdict;
@@ -157,6 +155,7 @@ public final class Supervisor implements AutoCloseable {
 
     /** What the disk has returned damaged; empty if nothing. */
     public String damage() {
+        String damage = Objects.requireNonNull(context.damage().get());
         return damage.isEmpty() && context.number() == GroupContext.HOME
                 ? context.node().log().damage()
                 : damage;

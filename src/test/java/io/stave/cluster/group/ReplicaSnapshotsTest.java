@@ -31,6 +31,9 @@ import java.io.IOException;
 import java.lang.reflect.Proxy;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Random;
 import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
@@ -45,6 +48,7 @@ class ReplicaSnapshotsTest {
     @TempDir
     Path root;
 
+    private final List<String> damage = new ArrayList<>();
     private ReplicaSnapshots there;
     private ReplicaSnapshots here;
 
@@ -67,7 +71,8 @@ class ReplicaSnapshotsTest {
     }
 
     private ReplicaSnapshots open(String name) {
-        ReplicaSnapshots snapshots = new ReplicaSnapshots(root.resolve(name), bytes -> bytes, new RaftOptions());
+        ReplicaSnapshots snapshots =
+                new ReplicaSnapshots(root.resolve(name), bytes -> bytes, new RaftOptions(), Runnable::run, damage::add);
         assertTrue(snapshots.init(null));
         return snapshots;
     }
@@ -147,6 +152,20 @@ class ReplicaSnapshotsTest {
         assertTrue(transfer());
         assertTrue(sent.get() < 4.5 * LENGTH, "sent " + sent);
         assertFalse(isArriving());
+    }
+
+    @Test
+    void aNodeLearnsThatWhatItSendsInVainIsDamaged() throws Exception {
+        for (int i = 0; i < ReplicaSnapshots.SUSPECT_OPENINGS; i++) {
+            there.open().close();
+        }
+        assertEquals(List.of(), damage);
+        Files.write(root.resolve("store/1.seg"), new byte[8], StandardOpenOption.WRITE);
+        for (int i = 0; i < ReplicaSnapshots.SUSPECT_OPENINGS; i++) {
+            assertFalse(transfer());
+        }
+        assertEquals(1, damage.size());
+        assertTrue(damage.get(0).contains("1.seg"), damage::toString);
     }
 
     @Test
