@@ -274,8 +274,8 @@ public final class BackupShares implements AutoCloseable {
             if (member.replica() != replica) {
                 throw new ServiceException(Reason.UNAVAILABLE, "shard " + number + " has started again meanwhile");
             }
-            // Slots never come back: the copy has these, and not fewer.
-            if (slots.equals(replica.slots())) {
+            // Slots never come back: the copy has these, and not fewer. The store has a division before the state does.
+            if (slots.equals(Slots.of(replica.get(Slots.KEY)))) {
                 return new StoredShard(number, slots.from(), slots.to(), node, version);
             }
             Directories.delete(into);
