@@ -132,6 +132,12 @@ public final class Key implements Comparable<Key> {
         return ofService(SERVICE, ("servers/" + name).getBytes(StandardCharsets.US_ASCII));
     }
 
+    /** Whether it is one of {@link #ofServers}. */
+    boolean isOfServers() {
+        byte[] prefix = ofServers("").stored;
+        return stored.length >= prefix.length && Arrays.equals(stored, 0, prefix.length, prefix, 0, prefix.length);
+    }
+
     /** The bytes in the store; not to be changed. */
     public byte[] stored() {
         return stored;

@@ -54,14 +54,16 @@ public record Transaction(
 
     /**
      * {@return whether it only reads and deletes, which is what a full disk needs} The service may note that for a
-     * while.
+     * while, and servers may note what it takes to add a node with more space.
      */
     public boolean onlyFreesSpace() {
         return commands.stream()
                 .allMatch(command -> command instanceof Command.Get
                         || command instanceof Command.Delete
                         || command instanceof Command.DropChunks
-                        || command instanceof Command.Put note && note.key().isOfService() && note.hasTimes());
+                        || command instanceof Command.Put note
+                                && note.key().isOfService()
+                                && (note.hasTimes() || note.key().isOfServers()));
     }
 
     /** {@return whether it has expiries, which depend on when it takes effect} */
