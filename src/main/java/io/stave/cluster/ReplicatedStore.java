@@ -232,7 +232,7 @@ public final class ReplicatedStore implements KeyValueService {
     }
 
     private void deleteOldData() {
-        if (hasOldData && membership.isMember()) {
+        if (hasOldData && membership.isMember() && shards.missing() == null) {
             Rejoining.end(root);
             hasOldData = false;
         }

@@ -125,7 +125,7 @@ class AdmissionTest {
         }
     }
 
-    private static boolean isRemoved(ClusterClient client, String node) {
+    static boolean isRemoved(ClusterClient client, String node) {
         try {
             return client.hasLeft(node) || client.remove(node);
         } catch (ServiceException e) {

@@ -15,6 +15,7 @@ import io.stave.cluster.group.Leadership;
 import io.stave.cluster.machine.Directories;
 import io.stave.cluster.members.Members;
 import io.stave.cluster.node.NodeDirectory;
+import io.stave.cluster.node.NodeFile;
 import io.stave.cluster.route.LocalShard;
 import io.stave.cluster.route.Regions;
 import io.stave.cluster.wire.Fields;
@@ -23,6 +24,8 @@ import io.stave.service.Command.Put;
 import io.stave.service.KeyValueService.Consistency;
 import io.stave.service.ServiceException;
 import io.stave.service.ShardInfo;
+import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
@@ -107,6 +110,61 @@ class LossTest extends TestNodes {
         // Those that were joining have nothing that the others could lack, and come in.
         until(() -> nodes.stream().allMatch(node -> node.health().ready()));
         until(() -> nodes.get(0).member().voters().size() == 3);
+    }
+
+    /** One of them was down when the other one came. */
+    @Test
+    @Tag("long")
+    void ofTwoSurvivorsThatWereNeverUpTogetherTheOneWithTheNewerDataGoesOn() throws Exception {
+        beginAnew();
+        grow(4);
+        until(() -> nodes.get(3).member().voters().size() == 4);
+        nodes.remove(3).close();
+        Founding.join(directory.resolve("node4"), invitation, "127.0.0.1:" + NetworkTest.freePort());
+        ReplicatedStore newer = open(4);
+        nodes.add(newer);
+        until(() -> newer.health().ready());
+        assertEquals(1, run(3, new Add(key("k"), 1)));
+        until(() -> newer.get(key("k"), Consistency.ONE).join() != null);
+        for (int i = 0; i < 3; i++) {
+            nodes.remove(0).close();
+        }
+        nodes.add(open(3));
+        until(() -> recovery("node3", false).contains(address(newer) + " has joined while this node was away"));
+        until(() -> recovery("node4", true).isEmpty());
+        assertEquals(2, run(0, new Add(key("k"), 1)));
+    }
+
+    /** The survivor has not heard of that. */
+    @Test
+    @Tag("long")
+    void aNodeThatWasRemovedAndStillRunsCountsAsLost() throws Exception {
+        beginAnew();
+        grow(4);
+        until(() -> nodes.get(3).member().voters().size() == 4);
+        nodes.remove(3).close();
+        ReplicatedStore removed = nodes.get(2);
+        try (ClusterClient client = new ClusterClient(directory.resolve("node0"))) {
+            until(() -> AdmissionTest.isRemoved(client, address(removed)));
+        }
+        until(() -> removed.health().problems().contains(NodeFile.State.REMOVED.reason()));
+        nodes.remove(0).close();
+        nodes.remove(0).close();
+        nodes.add(open(3));
+        until(() -> recovery("node3", true).isEmpty());
+        assertEquals(1, run(1, new Add(key("k"), 1)));
+    }
+
+    /** Why a node refuses to go on without others; empty if it does not. */
+    private String recovery(String node, boolean confirmed) {
+        try (ClusterClient client = new ClusterClient(directory.resolve(node))) {
+            Loss unused = client.recover(confirmed);
+            return "";
+        } catch (ServiceException e) {
+            return e.getMessage();
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
     }
 
     /** A member has lost what it needs to vote, though it answers. */

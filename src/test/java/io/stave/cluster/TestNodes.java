@@ -41,7 +41,7 @@ public abstract class TestNodes {
     public Path directory;
 
     public final List<ReplicatedStore> nodes = new ArrayList<>();
-    private String invitation;
+    String invitation;
     private boolean isNew;
     private boolean isSpent;
 

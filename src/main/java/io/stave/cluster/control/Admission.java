@@ -139,7 +139,10 @@ public final class Admission {
         FormAgreement.check(forms, request);
         List<PeerId> members = members();
         if (member.get().replica().get(removal(peer)) != null) {
-            return CompletableFuture.completedFuture(Fields.of("member", false, "removed", !members.contains(peer)));
+            return members.contains(peer)
+                    ? takeOut(peer, request)
+                            .thenApply(begun -> Fields.of("member", false)) // The first try may have failed.
+                    : CompletableFuture.completedFuture(Fields.of("member", false, "removed", true));
         }
         Optional<PeerId> before = members.stream()
                 .filter(other -> other.getEndpoint().equals(peer.getEndpoint()) && !other.equals(peer))

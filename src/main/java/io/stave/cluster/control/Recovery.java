@@ -28,6 +28,7 @@ import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Comparator;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -107,9 +108,16 @@ public final class Recovery {
             throw refusal("a node leads the cluster, or did some seconds ago: it needs no recovery");
         }
         List<PeerId> all = all();
-        return ask(all, Members.STATE, membership.introduce()).thenCompose(found -> {
-            found.entrySet().removeIf(node -> !Fields.text(node.getValue(), "name")
-                    .equals(node.getKey().toString()));
+        Set<PeerId> asked = new HashSet<>(all);
+        asked.addAll(members.askers());
+        return ask(asked, Members.STATE, membership.introduce()).thenCompose(answers -> {
+            answers.entrySet()
+                    .removeIf(node -> Fields.isTrue(node.getValue(), "out")
+                            || !Fields.text(node.getValue(), "name")
+                                    .equals(node.getKey().toString()));
+            Map<PeerId, Struct> found = new HashMap<>(answers);
+            found.keySet().retainAll(all);
+            requireNewest(found, answers);
             List<PeerId> lost =
                     all.stream().filter(node -> !found.containsKey(node)).toList();
             long voters =
@@ -129,6 +137,17 @@ public final class Recovery {
             return Fields.isTrue(request, "confirmed")
                     ? goOn(found, lost, isLed).thenApply(done -> loss)
                     : CompletableFuture.completedFuture(loss);
+        });
+    }
+
+    /** Refuses to go on without a node that has more than the known ones: it has joined while this one was away. */
+    private void requireNewest(Map<PeerId, Struct> known, Map<PeerId, Struct> all) {
+        long newest = most(known.values(), said -> applied(Report.decode(said)));
+        all.forEach((node, said) -> {
+            if (Fields.number(said, "epoch") == membership.epoch() && applied(Report.decode(said)) > newest) {
+                throw refusal(node.getEndpoint()
+                        + " has joined while this node was away, and has newer data; call this there");
+            }
         });
     }
 

@@ -57,6 +57,9 @@ final class Wishes {
         if (state.regions().changing().equals(member.toString())) {
             return new NodeStep.Save(state.regions().changing(""));
         }
+        if (state.members().contains(member)) {
+            requireOthers(state, member); // Another one may have left while this one waited for its turn.
+        }
         return Stream.of(member)
                 .filter(one -> one.equals(state.self()))
                 .flatMap(self -> state.without(self).stream())

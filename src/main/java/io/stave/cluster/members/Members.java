@@ -47,6 +47,7 @@ public final class Members implements AutoCloseable {
     public static final String MEMBERS = "members";
 
     private static final int SECONDS_BETWEEN_FIGURES = 10;
+    private static final long ASKER_NANOS = TimeUnit.SECONDS.toNanos(10);
 
     private final GroupContext context;
     private final PeerId self;
@@ -60,6 +61,9 @@ public final class Members implements AutoCloseable {
     private final Network network;
     private final PeerMemory memory;
     private final ConcurrentMap<PeerId, Peer> peers = new ConcurrentHashMap<>();
+
+    /** When each has asked last. */
+    private final ConcurrentMap<PeerId, Long> askers = new ConcurrentHashMap<>();
 
     /** What this node has said of itself a second ago; null before that. */
     private volatile @Nullable Report own;
@@ -93,12 +97,25 @@ public final class Members implements AutoCloseable {
             boolean unused = membership.meets(asker);
             String name = Fields.text(asker, "name");
             compareMemories(name, asker);
+            noteAsker(name);
             return CompletableFuture.completedFuture(PeerMemory.add(report.encode(votes(self)), memory.tell(name)));
         });
         control.serve(
                 MEMBERS,
                 unused -> CompletableFuture.completedFuture(Fields.of(
                         MEMBERS, list().stream().map(MemberForm::encode).toList())));
+    }
+
+    private void noteAsker(String name) {
+        PeerId asker = PeerId.parsePeer(name);
+        if (asker != null) {
+            askers.put(asker, System.nanoTime());
+        }
+    }
+
+    /** The nodes that have asked lately how this one is, and so take it for a member, whether it knows them or not. */
+    public Set<PeerId> askers() {
+        return Set.copyOf(askers.keySet());
     }
 
     /** Reads the answer to a request for {@link #MEMBERS}. */
@@ -125,6 +142,7 @@ public final class Members implements AutoCloseable {
         member.resignIfHeldUp();
         List<PeerId> all = member.members();
         peers.keySet().retainAll(all);
+        askers.values().removeIf(asked -> System.nanoTime() - asked > ASKER_NANOS);
         voters = member.voters();
         for (PeerId peer : all) {
             if (!peer.equals(self)) {

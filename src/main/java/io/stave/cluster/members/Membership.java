@@ -219,7 +219,14 @@ public final class Membership {
     }
 
     static Struct introduce(NodeFile now) {
-        return now.epochs().addTo(Fields.of("name", now.self(), "members", NodeFile.names(now.members())));
+        return now.epochs()
+                .addTo(Fields.of(
+                        "name",
+                        now.self(),
+                        "members",
+                        NodeFile.names(now.members()),
+                        "out",
+                        now.state().isOut()));
     }
 
     /**

@@ -63,10 +63,20 @@ class WishesTest {
     /** Of two nodes the other one would have to agree, and if it failed right then neither could lead any more. */
     @Test
     void aNodeThatLeadsGivesUpTheLeadBeforeItIsRemoved() {
-        ClusterModel cluster = new ClusterModel(3);
+        ClusterModel cluster = new ClusterModel(4);
         cluster.silent.add(node(2));
         assertEquals(new NodeStep.HandOver(node(3)), Wishes.remove(cluster.state(), node(1), "!"));
         assertEquals(new NodeStep.Remove(node(2), "!"), Wishes.remove(cluster.state(), node(2), "!"));
+    }
+
+    @Test
+    void ofTwoNodesThatAreRemovedAtOnceTheOneStaysThatAMajorityNeeds() {
+        ClusterModel cluster = new ClusterModel(4);
+        cluster.silent.add(node(4));
+        Wishes.requireOthers(cluster.state(), node(2));
+        Wishes.requireOthers(cluster.state(), node(3));
+        cluster.take(Wishes.remove(cluster.state(), node(2), "!"));
+        assertRefused("would wait for", () -> Wishes.remove(cluster.state(), node(3), "!"));
     }
 
     /** Else a shard would give up its replicas here for some that cannot be made there. */
