@@ -28,7 +28,7 @@ public final class Switches {
     /** Whether the disk fails when it is forced. */
     public static final String FAILING_DISK = "failing-disk";
 
-    /** How many milliseconds it takes from the leader to this node and back; for {@code steps.btm}. */
+    /** How many milliseconds it takes from another node to this one and back; see {@link Distance}. */
     public static final String DISTANCE = "distance";
 
     static final List<String> NAMES = List.of(DISTANCE, CLOCK, DRIFT, LYING_DISK, SLOW_DISK, FAILING_DISK);
