@@ -155,6 +155,24 @@ class LossTest extends TestNodes {
         assertEquals(1, run(1, new Add(key("k"), 1)));
     }
 
+    /** The groups of a node share one store for their logs, which is closed when it has failed. */
+    @Test
+    @Tag("long")
+    void aNodeSaysHowItIsThoughItsLogCannotBeRead() throws Exception {
+        beginAnew();
+        grow(2);
+        divide(2);
+        for (int i = 0; i < 20; i++) {
+            assertEquals(1, run(0, new Add(key("k" + i), 1)));
+        }
+        nodes.remove(1).close();
+        ReplicatedStore node = nodes.get(0);
+        until(() ->
+                node.shards().here().stream().allMatch(shard -> shard.member().leader() == null));
+        node.shards().home().context().node().log().close();
+        assertEquals(2, node.members().size());
+    }
+
     /** Why a node refuses to go on without others; empty if it does not. */
     private String recovery(String node, boolean confirmed) {
         try (ClusterClient client = new ClusterClient(directory.resolve(node))) {

@@ -2,6 +2,7 @@ package io.stave.cluster.route;
 
 import com.alipay.sofa.jraft.entity.LogId;
 import com.alipay.sofa.jraft.entity.PeerId;
+import com.alipay.sofa.jraft.error.LogEntryCorruptedException;
 import com.google.protobuf.Struct;
 import com.google.protobuf.Value;
 import io.stave.cluster.group.Comparison.Result;
@@ -51,7 +52,7 @@ public record ShardState(
                 "term", shard.context().leadership().term(),
                 "members", NodeFile.names(member.voters()),
                 "learners", NodeFile.names(member.learners()),
-                "last", member.leader() == null ? encode(member.epoch().last()) : Fields.of(),
+                "last", member.leader() == null ? lastEntry(member) : Fields.of(),
                 "logTime", leads ? shard.context().clock().millis() : 0,
                 "applied", member.applied(),
                 "bytes", shard.bytes(),
@@ -59,6 +60,14 @@ public record ShardState(
                 "stopped", shard.supervisor().isStopped(),
                 "digestAt", compared.index(),
                 "digest", compared.digest());
+    }
+
+    private static Struct lastEntry(Member member) {
+        try {
+            return encode(member.epoch().last());
+        } catch (LogEntryCorruptedException e) {
+            return Fields.of(); // Its disk has failed, which is all the more reason to say how it is.
+        }
     }
 
     public static Struct encode(LogId entry) {
