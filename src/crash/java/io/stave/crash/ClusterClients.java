@@ -235,7 +235,7 @@ final class ClusterClients implements AutoCloseable {
                     server.leaveAfter(request, request.length(), random);
                 } else {
                     Answer answer = server.call(request);
-                    if (answer.isDone()) {
+                    if (answer.isDone() || answer.isUnmet()) {
                         return answer;
                     }
                 }

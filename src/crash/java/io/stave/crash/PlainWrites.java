@@ -92,21 +92,25 @@ final class PlainWrites {
                 throw new AssertionError("the node that has taken a write of " + key + " does not show it");
             }
             if (!deletes && handedOff.get() % 2 == 0) {
-                overtake(key, web, elsewhere);
+                overtake(key, elsewhere);
             }
         }
         return !answer.isRefused();
     }
 
-    private void overtake(String key, ServerConnection web, Elsewhere elsewhere) throws IOException {
+    private void overtake(String key, Elsewhere elsewhere) throws IOException {
         LockSupport.parkNanos(LATER_NANOS);
-        Answer unused = elsewhere.insist(Request.http("PUT", key, LATER));
-        overtaken.put(key, false);
-        Answer here = web.call(Request.http("GET", key, "", ONE));
-        if (here.status() == 200 && here.version() == 0) { // what waits at the node has no version
-            overtaken.put(key, true);
+        // Only a key that is still absent shows that the earlier write has not got through, by a copy of it perhaps.
+        boolean isFirst = handedOff.get() % 4 == 0
+                && !elsewhere
+                        .insist(Request.http("PUT", key, LATER, "If-None-Match: *"))
+                        .isUnmet();
+        if (isFirst) {
             listed.incrementAndGet();
+        } else {
+            Answer unused = elsewhere.insist(Request.http("PUT", key, LATER));
         }
+        overtaken.put(key, isFirst);
     }
 
     static Fate fate(Answer answer, boolean deletes) {

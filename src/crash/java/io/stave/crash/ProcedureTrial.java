@@ -214,8 +214,8 @@ public final class ProcedureTrial {
     }
 
     /**
-     * Does a procedure once. It takes much longer than an interruption, so the node that was struck is struck again at
-     * later steps.
+     * Does a procedure once. It takes much longer than an interruption, so later steps are interrupted too: at the same
+     * node, unless that is back.
      */
     private void attempt(TestCluster cluster, ClusterClients clients, Procedure procedure) throws Exception {
         boolean isFar = cluster.operator.shards() <= 1 && random.nextInt(3) == 0;
@@ -244,7 +244,7 @@ public final class ProcedureTrial {
                     Victim.LEADER, leader,
                     Victim.SUBJECT, run.subject(),
                     Victim.ANOTHER, another(cluster, held.node(), another));
-            int before = struck;
+            int before = struck == NOBODY || cluster.isReady(struck) ? NOBODY : struck;
             List<Case> possible = cases.stream()
                     .filter(one -> one.procedure == procedure && one.step.equals(held.step()))
                     .filter(one -> cluster.node(victims.get(one.victim)).isAlive())
