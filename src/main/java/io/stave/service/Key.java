@@ -6,6 +6,7 @@ import io.stave.service.ServiceException.Reason;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
+import java.util.stream.Stream;
 
 /** A key in its namespace, in the bytes it has in the store, whose order it has. */
 public final class Key implements Comparable<Key> {
@@ -132,10 +133,12 @@ public final class Key implements Comparable<Key> {
         return ofService(SERVICE, ("servers/" + name).getBytes(StandardCharsets.US_ASCII));
     }
 
-    /** Whether it is one of {@link #ofServers}. */
-    boolean isOfServers() {
-        byte[] prefix = ofServers("").stored;
-        return stored.length >= prefix.length && Arrays.equals(stored, 0, prefix.length, prefix, 0, prefix.length);
+    /** Whether it is a record without which no node can join or leave, and no token be withdrawn. */
+    boolean isAboutMembers() {
+        return Stream.of("shards", "regions", "forms", "reads", "tokens", "removed/")
+                .map(name -> ofServers(name).stored)
+                .anyMatch(prefix -> stored.length >= prefix.length
+                        && Arrays.equals(stored, 0, prefix.length, prefix, 0, prefix.length));
     }
 
     /** The bytes in the store; not to be changed. */

@@ -63,7 +63,7 @@ public record Transaction(
                         || command instanceof Command.DropChunks
                         || command instanceof Command.Put note
                                 && note.key().isOfService()
-                                && (note.hasTimes() || note.key().isOfServers()));
+                                && (note.hasTimes() || note.key().isAboutMembers()));
     }
 
     /** {@return whether it has expiries, which depend on when it takes effect} */

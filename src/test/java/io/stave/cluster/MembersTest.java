@@ -247,7 +247,10 @@ class MembersTest {
         MACHINES.get(fullLater).usable = 0;
         until(() -> refusal(leader) == Reason.DISK_FULL);
         assertTrue(run(leader, new Delete(KEY)).done());
-        assertTrue(run(leader, new Put(Key.ofServers("note"), bytes("v"))).done(), "else no larger node could come");
+        assertTrue(
+                run(leader, new Put(Key.ofServers("removed/nobody"), bytes("v")))
+                        .done(),
+                "else no larger node could come");
 
         MACHINES.get(full).usable = PLENTY;
         until(() -> refusal(leader) == null);

@@ -135,7 +135,9 @@ public final class SharedTokens {
                 Access.requireWhole(file); // else all nodes would forget their tokens
             }
             List<String> own = lines(file);
-            access.requireTokens(own); // else no node would start with them
+            if (!own.equals(before)) {
+                access.requireTokens(own); // else no node would start with them
+            }
             List<String> merged = new ArrayList<>(theirs);
             merged.removeIf(line -> before.contains(line) && !own.contains(line));
             own.stream()
