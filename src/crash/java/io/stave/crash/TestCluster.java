@@ -621,7 +621,9 @@ final class TestCluster implements AutoCloseable {
                 kill(which);
                 wipe(which);
                 wasHelped = true;
-            } else if (which == spoilt && node.isAlive() && node.hasSaid("Restart it: then it joins")) {
+            } else if ((which == spoilt || spoilt == NOBODY)
+                    && node.isAlive()
+                    && node.hasSaid("Restart it: then it joins")) {
                 kill(which);
                 wasHelped = true;
             }
