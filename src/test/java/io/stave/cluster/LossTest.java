@@ -7,6 +7,8 @@ import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import com.alipay.sofa.jraft.Node;
+import com.alipay.sofa.jraft.NodeManager;
 import com.alipay.sofa.jraft.entity.PeerId;
 import com.google.protobuf.Struct;
 import io.stave.cluster.ClusterClient.Loss;
@@ -171,6 +173,21 @@ class LossTest extends TestNodes {
                 node.shards().here().stream().allMatch(shard -> shard.member().leader() == null));
         node.shards().home().context().node().log().close();
         assertEquals(2, node.members().size());
+    }
+
+    /** With a tenth of a second, nodes that are far apart would elect for ever. */
+    @Test
+    @Tag("long")
+    void electionsThatComeToNothingAreGivenMoreTime() throws Exception {
+        beginAnew();
+        grow(2);
+        divide(2);
+        nodes.remove(1).close();
+        Node engine = NodeManager.getInstance()
+                .get("shard-2", nodes.get(0).shards().local(2).member().self());
+        until(() -> engine.getOptions().getElectionTimeoutMs() == 1_000);
+        nodes.add(open(1));
+        assertEquals(1, run(0, new Add(key("k"), 1)));
     }
 
     /** Why a node refuses to go on without others; empty if it does not. */

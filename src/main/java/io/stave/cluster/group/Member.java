@@ -346,18 +346,21 @@ public final class Member implements AutoCloseable {
 
     /**
      * Has this node try to lead at once: a group that has just begun has no leader whose silence would have to be
-     * awaited, and one whose leader is known to be lost need not wait either.
+     * awaited, and one whose leader is known to be lost need not wait either. Each further call takes twice the time,
+     * for with far nodes or slow disks nobody stays elected at first.
      */
     public void lead() {
+        int millis = node.getOptions().getElectionTimeoutMs();
+        int next = triesToLead() ? Math.min(2 * millis, MemberOptions.ELECTION_MILLIS) : HURRY_MILLIS;
         // One that leads would take it for its own time, and step down.
-        if (node.getNodeState() == State.STATE_FOLLOWER && !triesToLead()) {
-            JRaftInternals.setElectionMillis(node, HURRY_MILLIS, MOST_HURRIED_DELAY_MILLIS);
+        if (node.getNodeState() == State.STATE_FOLLOWER && next != millis) {
+            JRaftInternals.setElectionMillis(node, next, MOST_HURRIED_DELAY_MILLIS);
         }
     }
 
     /** Whether it waits for no leader any more. */
     public boolean triesToLead() {
-        return node.getOptions().getElectionTimeoutMs() == HURRY_MILLIS;
+        return node.getOptions().getElectionTimeoutMs() < MemberOptions.electionMillis(context);
     }
 
     /** Ends the hurry, for a node leads. */
