@@ -162,6 +162,17 @@ public final class ProcedureTrial {
         }
     }
 
+    private Run begin(TestCluster cluster, Procedure procedure, boolean isFar) throws Exception {
+        Run run = procedure.begin(cluster, random);
+        if (isFar) {
+            System.out.println(procedure + " among nodes that are far from each other");
+            for (int node = 0; node < TestCluster.MOST_NODES; node++) {
+                cluster.turnOn(node, Switches.DISTANCE, DISTANCE_MILLIS);
+            }
+        }
+        return run;
+    }
+
     /** Does a procedure undisturbed to learn its steps, and combines them with all that may go wrong. */
     private void learn(TestCluster cluster, Procedure procedure) throws Exception {
         Map<String, Long> steps;
@@ -171,7 +182,7 @@ public final class ProcedureTrial {
                 throw new AssertionError("a node has to be helped, though nothing disturbs " + procedure);
             }
             cluster.heal();
-            Run run = procedure.begin(cluster, random);
+            Run run = begin(cluster, procedure, true);
             cluster.steps.begin();
             run.finish(cluster);
             steps = cluster.steps.end();
@@ -218,19 +229,12 @@ public final class ProcedureTrial {
      * node, unless that is back.
      */
     private void attempt(TestCluster cluster, ClusterClients clients, Procedure procedure) throws Exception {
-        boolean isFar = cluster.operator.shards() <= 1 && random.nextInt(3) == 0;
-        Run run = procedure.begin(cluster, random);
+        Run run = begin(cluster, procedure, random.nextInt(3) == 0);
         int leader = cluster.leaderNow(cluster.operator.anyMember(random));
         int another = random.nextInt(Integer.MAX_VALUE);
         Map<String, Integer> due = due(procedure);
         Tally tally = tallies.get(procedure);
         int struck = NOBODY;
-        if (isFar) {
-            System.out.println(procedure + " among nodes that are far from each other");
-            for (int node = 0; node < TestCluster.MOST_NODES; node++) {
-                cluster.turnOn(node, Switches.DISTANCE, DISTANCE_MILLIS);
-            }
-        }
         cluster.steps.hold(due);
         cluster.operator.begin(run.action());
         while (!cluster.operator.isIdle()) {
