@@ -5,7 +5,10 @@ import io.stave.crash.ServerConnection.Request;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.util.HashSet;
+import java.util.List;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Function;
 import java.util.function.IntPredicate;
 import java.util.regex.Pattern;
 import java.util.stream.IntStream;
@@ -75,19 +78,27 @@ final class Probes {
     }
 
     private boolean serves(int node) {
-        return writes(node)
-                && IntStream.range(0, KEYS).allMatch(key -> ask(node, Request.http("GET", "probe-" + key, ""))
-                        .isDone());
+        return answersAll(node, key -> Request.http("PUT", key, "value"))
+                && answersAll(node, key -> Request.http("GET", key, ""));
     }
 
-    private boolean writes(int node, String... headers) {
-        return IntStream.range(0, KEYS).allMatch(key -> ask(node, Request.http("PUT", "probe-" + key, "value", headers))
-                .isDone());
+    /** Asks about all keys at once, so that it takes no longer than a client would wait. */
+    private boolean answersAll(int node, Function<String, Request> request) {
+        List<CompletableFuture<Answer>> answers = IntStream.range(0, KEYS)
+                .mapToObj(key -> CompletableFuture.supplyAsync(
+                        () -> ask(node, request.apply("probe-" + key)), task -> new Thread(task, "probe").start()))
+                .toList();
+        return answers.stream()
+                        .map(CompletableFuture::join)
+                        .filter(Answer::isDone)
+                        .count()
+                == KEYS;
     }
 
     /** Waits until all replicas have what was written so far. */
     void awaitEqual() throws InterruptedException {
-        cluster.await(() -> writes(cluster.members().first(), "X-Consistency-Level: all"));
+        cluster.await(() -> answersAll(
+                cluster.members().first(), key -> Request.http("PUT", key, "value", "X-Consistency-Level: all")));
     }
 
     void putWitness() throws InterruptedException {
