@@ -23,15 +23,18 @@ import io.stave.cluster.route.Regions;
 import io.stave.cluster.wire.Fields;
 import io.stave.service.Command.Add;
 import io.stave.service.Command.Put;
+import io.stave.service.Key;
 import io.stave.service.KeyValueService.Consistency;
 import io.stave.service.ServiceException;
 import io.stave.service.ShardInfo;
+import io.stave.service.Transaction;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -171,8 +174,38 @@ class LossTest extends TestNodes {
         ReplicatedStore node = nodes.get(0);
         until(() ->
                 node.shards().here().stream().allMatch(shard -> shard.member().leader() == null));
+        node.shards().here().forEach(shard -> shard.member().stop());
         node.shards().home().context().node().log().close();
         assertEquals(2, node.members().size());
+    }
+
+    /** A leader looks up the term of its last entry for each heartbeat, under a lock that a failure would keep. */
+    @Test
+    @Tag("long")
+    void groupsGoOnWhoseLogWasClosedUnderThem() throws Exception {
+        beginAnew();
+        grow(2);
+        divide(2);
+        for (int i = 0; i < 20; i++) {
+            assertEquals(1, run(0, new Add(key("k" + i), 1)));
+        }
+        nodes.forEach(node -> node.shards().home().context().node().log().close());
+        for (int i = 0; i < 20; i++) {
+            Key key = key("k" + i);
+            until(() -> succeeds(() -> nodes.get(0).get(key, Consistency.QUORUM)));
+        }
+        for (int i = 0; i < 20; i++) {
+            Transaction put = Transaction.of(new Put(key("k" + i), new byte[1]));
+            until(() -> succeeds(() -> nodes.get(0).execute(put, Consistency.QUORUM)));
+        }
+    }
+
+    private static boolean succeeds(Supplier<CompletableFuture<?>> request) {
+        try {
+            return request.get().handle((answer, failure) -> failure == null).join();
+        } catch (ServiceException e) {
+            return false;
+        }
     }
 
     /** With a tenth of a second, nodes that are far apart would elect for ever. */

@@ -58,6 +58,11 @@ public final class LogStore implements AutoCloseable {
         return opened;
     }
 
+    /** The log of a group whose engine is about to run. */
+    RaftLog of(int group) {
+        return new RaftLog(open(), group, directory);
+    }
+
     private Stave openStore() {
         return machine.open(directory, Options.defaults().listener(listener));
     }

@@ -145,7 +145,7 @@ public final class Member implements AutoCloseable {
             context.clock().applied(replica.time());
             NodeImpl starting = (NodeImpl) RaftServiceFactory.createRaftNode(context.name(), context.self());
             node = starting;
-            RaftLog entries = new RaftLog(context.node().log().open(), context.number());
+            RaftLog entries = context.node().log().of(context.number());
             entries.keep(replica::applied);
             ReplicaMachine machine = new ReplicaMachine(context, replica, starting::getLastAppliedLogIndex);
             if (takesPart) {

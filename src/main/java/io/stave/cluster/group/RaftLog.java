@@ -14,6 +14,7 @@ import com.alipay.sofa.jraft.storage.LogStorage;
 import io.stave.Batch;
 import io.stave.Durability;
 import io.stave.Range;
+import io.stave.ReadOnlyStave;
 import io.stave.Stave;
 import io.stave.StaveException;
 import io.stave.StoreClosedException;
@@ -22,6 +23,7 @@ import io.stave.cluster.machine.Progress;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
 import java.nio.ByteBuffer;
+import java.nio.file.Path;
 import java.util.List;
 import java.util.TreeSet;
 import java.util.concurrent.atomic.AtomicLong;
@@ -53,6 +55,7 @@ public final class RaftLog implements LogStorage {
 
     private final Stave store;
     private final int group;
+    private final @Nullable Path directory;
     private final Progress appending = new Progress();
     private @Nullable LogEntryEncoder encoder;
     private @Nullable LogEntryDecoder decoder;
@@ -67,6 +70,10 @@ public final class RaftLog implements LogStorage {
     /** The last entry that a snapshot has taken the place of, if there is none behind it. */
     private volatile LogId cut = new LogId();
 
+    // Guarded by this.
+    private @Nullable ReadOnlyStave closedStore;
+    private boolean isShutDown;
+
     /** The indices of the entries that change the members. */
     private final TreeSet<Long> changes = new TreeSet<>();
 
@@ -76,8 +83,19 @@ public final class RaftLog implements LogStorage {
      * @param store whose writes are forced; it is not closed with the log
      */
     public RaftLog(Stave store, int group) {
+        this(store, group, null);
+    }
+
+    /**
+     * Creates one whose entries can still be read when the store is closed, as it is when another group has found it
+     * stopped. If the engine cannot learn the term of an entry, it keeps a lock for ever, and the node hangs.
+     *
+     * @param directory of the store
+     */
+    RaftLog(Stave store, int group, @Nullable Path directory) {
         this.store = store;
         this.group = group;
+        this.directory = directory;
     }
 
     private byte[] key(long index) {
@@ -144,8 +162,11 @@ public final class RaftLog implements LogStorage {
     }
 
     @Override
-    public void shutdown() {
-        // Whoever has opened the store closes it.
+    public synchronized void shutdown() {
+        isShutDown = true; // Whoever has opened the store closes it.
+        if (closedStore != null) {
+            closedStore.close();
+        }
     }
 
     /** How long the entries have been under way that are being appended, in milliseconds; 0 if there are none. */
@@ -186,10 +207,26 @@ public final class RaftLog implements LogStorage {
             return null;
         }
         try {
-            byte[] encoded = store.get(key(index));
+            byte[] encoded = read(key(index));
             return encoded == null ? null : known.decode(encoded);
         } catch (StaveException e) {
             throw new LogEntryCorruptedException("entry " + index + " cannot be read: " + e.getMessage(), e);
+        }
+    }
+
+    private byte @Nullable [] read(byte[] key) {
+        try {
+            return store.get(key);
+        } catch (StoreClosedException e) {
+            synchronized (this) {
+                if (directory == null || isShutDown) {
+                    throw e;
+                }
+                if (closedStore == null) {
+                    closedStore = Stave.openReadOnly(directory);
+                }
+                return closedStore.get(key);
+            }
         }
     }
 
