@@ -91,7 +91,7 @@ final class ChangesErrand implements Errand {
         } else if (page.status() == 410) {
             throw new AssertionError("a cursor is refused that is some minutes old");
         } else if (page.status() != 200) {
-            return true; // An earlier release may have no changes to show.
+            return true;
         }
         Matcher change = CHANGE.matcher(page.text());
         while (change.find()) {

@@ -69,7 +69,10 @@ final class ClusterClients implements AutoCloseable {
     private final ReadWriteLock activity = new ReentrantReadWriteLock(true);
 
     private volatile List<Integer> nodes = List.of(0, 1, 2);
+
+    /** Whether the cluster has gone on without a majority, after which nobody can tell whether changes are missing. */
     private volatile boolean wereRecovered;
+
     private volatile int generation;
 
     /** When a node first refused to use two slots together. */
@@ -88,7 +91,7 @@ final class ClusterClients implements AutoCloseable {
     /**
      * Creates them.
      *
-     * @param release the class path that the nodes begin with: an earlier release runs no scripts
+     * @param release the class path that the nodes begin with: an earlier release runs no scripts, and shows no changes
      */
     ClusterClients(TestCluster cluster, String release, SplittableRandom random) {
         this.scripts = release.endsWith(System.getProperty("java.class.path"));
@@ -134,11 +137,6 @@ final class ClusterClients implements AutoCloseable {
         } finally {
             activity.writeLock().unlock();
         }
-    }
-
-    /** Whether the cluster has gone on without a majority, after which nobody can tell whether changes are missing. */
-    boolean wereRecovered() {
-        return wereRecovered;
     }
 
     /** Has clients leave the speed of the cluster to others: they pause for longer, and write no long values. */
@@ -218,6 +216,10 @@ final class ClusterClients implements AutoCloseable {
     Errand lock(int client, String name) {
         int which = client % LOCKS;
         return new LockErrand("{lock-" + which + "}", locks.get(which), name, scripts);
+    }
+
+    Errand follower(int client) {
+        return scripts ? new ChangesErrand("{followed-" + client + "}", () -> wereRecovered) : (at, random) -> true;
     }
 
     Errand limiter() {

@@ -43,7 +43,7 @@ final class ClusterUser {
                 clients.lock(number, name),
                 clients.limiter(),
                 new Pipeline("own-" + number),
-                new ChangesErrand("{followed-" + number + "}", clients::wereRecovered),
+                clients.follower(number),
                 repeated);
     }
 

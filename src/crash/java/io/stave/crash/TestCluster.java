@@ -1,5 +1,6 @@
 package io.stave.crash;
 
+import io.stave.StaveException;
 import io.stave.cluster.ClusterClient;
 import io.stave.cluster.Founding;
 import io.stave.cluster.node.NodeDirectory;
@@ -433,10 +434,16 @@ final class TestCluster implements AutoCloseable {
         long end = System.nanoTime();
         Matcher directory = DIRECTORY.matcher(report);
         if (directory.find()) { // else it was refused
-            deeds.merge(Deed.BACKUP, 1, Integer::sum);
-            try (ClusterBackup backup =
-                    new ClusterBackup(Path.of(directory.group(1)), node.directory.resolve("restored"))) {
-                backup.addTo(histories, start, end);
+            did(Deed.BACKUP);
+            synchronized (this) { // No power is cut while the disk is read.
+                try (ClusterBackup backup =
+                        new ClusterBackup(Path.of(directory.group(1)), node.directory.resolve("restored"))) {
+                    backup.addTo(histories, start, end);
+                } catch (StaveException e) {
+                    if (which != spoilt) {
+                        throw e;
+                    }
+                }
             }
         }
     }
@@ -509,7 +516,7 @@ final class TestCluster implements AutoCloseable {
     }
 
     /** Takes what was not forced from the disks of some nodes, all at once, and ends them. */
-    void cutPower(int... which) throws IOException, InterruptedException {
+    synchronized void cutPower(int... which) throws IOException, InterruptedException {
         for (int i : which) {
             // A force that the cut interrupts succeeds, which nobody must live to see.
             TestNode node = did(Deed.POWER_CUT, i);
