@@ -130,10 +130,10 @@ enum Move {
         void make(TestCluster cluster, int node, int amount) throws IOException, InterruptedException {
             if (cluster.node(node).runs() && cluster.spoil(node)) {
                 cluster.node(node).isLost = true;
-                cluster.node(node).losses.incrementAndGet();
                 cluster.turnOn(node, Switches.LYING_DISK, 1);
                 TimeUnit.MILLISECONDS.sleep(amount % 3_000);
                 cluster.cutPower(node);
+                cluster.hasForgotten(node);
             }
         }
     },
@@ -172,7 +172,7 @@ enum Move {
         void make(TestCluster cluster, int node, int amount) throws IOException, InterruptedException {
             if (cluster.node(node).hasCopy() && cluster.spoil(node)) {
                 cluster.kill(node);
-                cluster.node(node).putBack();
+                cluster.putBack(node);
                 cluster.startAgain(node);
             }
         }

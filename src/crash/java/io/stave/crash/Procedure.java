@@ -116,7 +116,7 @@ enum Procedure {
             cluster.copy(node);
             boolean unused = cluster.spoil(node);
             cluster.kill(node);
-            cluster.node(node).putBack();
+            cluster.putBack(node);
             return new Run(node, node, () -> cluster.operator.rejoin(node));
         }
     },

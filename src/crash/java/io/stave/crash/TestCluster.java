@@ -386,8 +386,19 @@ final class TestCluster implements AutoCloseable {
         if (spoilt == NOBODY) {
             spoilt = which;
         }
-        clients.plain().loseHandedOff();
         return spoilt == which;
+    }
+
+    /** Notes that a node which does not run has lost what it alone had. */
+    void hasForgotten(int which) {
+        nodes.get(which).losses.incrementAndGet();
+        clients.plain().loseHandedOff();
+    }
+
+    /** Has a node go back to its copy; it does not run. */
+    void putBack(int which) throws IOException {
+        hasForgotten(which);
+        nodes.get(which).putBack();
     }
 
     /** The node that has lost something since all were well, or {@link #NOBODY}. */
@@ -417,6 +428,7 @@ final class TestCluster implements AutoCloseable {
 
     /** Deletes all that a node has; it does not run. */
     void wipe(int which) throws IOException {
+        hasForgotten(which);
         did(Deed.WIPE, which).wipe();
     }
 

@@ -151,7 +151,6 @@ final class TestNode {
 
     /** Deletes all that it has; it does not run. */
     void wipe() throws IOException {
-        losses.incrementAndGet();
         delete(data());
         delete(copied()); // It would be of a node that is no member any more.
     }
@@ -178,7 +177,6 @@ final class TestNode {
 
     /** Has it go back to its copy; it does not run. */
     void putBack() throws IOException {
-        losses.incrementAndGet();
         delete(data());
         Path unused = Files.move(copied(), data());
     }
