@@ -190,8 +190,7 @@ public final class ReplicaChanges {
     }
 
     static boolean isMark(Key key) {
-        byte[] stored = key.stored();
-        return stored.length > MARKS.length && Arrays.equals(stored, 0, MARKS.length, MARKS, 0, MARKS.length);
+        return key.stored().length > MARKS.length && key.startsWith(MARKS);
     }
 
     /** Whether a record of the store is a mark that the log had put up to some version. */
@@ -291,17 +290,12 @@ public final class ReplicaChanges {
                     return found(wanted, found, last, last, state);
                 }
                 last = change.place();
-                if (startsWith(change.key(), wanted.prefix)) {
+                if (change.key().startsWith(wanted.prefix)) {
                     found.add(change);
                 }
             }
             return found(wanted, found, Math.max(wanted.after, until), 0, state);
         }
-    }
-
-    private static boolean startsWith(Key key, byte[] prefix) {
-        byte[] stored = key.stored();
-        return stored.length >= prefix.length && Arrays.equals(stored, 0, prefix.length, prefix, 0, prefix.length);
     }
 
     private static Found found(Wanted wanted, List<KeyChange> changes, long reached, long whole, ReplicaState state) {

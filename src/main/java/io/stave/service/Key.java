@@ -136,9 +136,12 @@ public final class Key implements Comparable<Key> {
     /** Whether it is a record without which no node can join or leave, and no token be withdrawn. */
     boolean isAboutMembers() {
         return Stream.of("shards", "regions", "forms", "reads", "tokens", "removed/")
-                .map(name -> ofServers(name).stored)
-                .anyMatch(prefix -> stored.length >= prefix.length
-                        && Arrays.equals(stored, 0, prefix.length, prefix, 0, prefix.length));
+                .anyMatch(name -> startsWith(ofServers(name).stored));
+    }
+
+    /** {@return whether its bytes in the store begin with some} */
+    public boolean startsWith(byte[] prefix) {
+        return stored.length >= prefix.length && Arrays.equals(stored, 0, prefix.length, prefix, 0, prefix.length);
     }
 
     /** The bytes in the store; not to be changed. */
