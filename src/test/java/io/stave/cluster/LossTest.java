@@ -121,10 +121,7 @@ class LossTest extends TestNodes {
     @Test
     @Tag("long")
     void ofTwoSurvivorsThatWereNeverUpTogetherTheOneWithTheNewerDataGoesOn() throws Exception {
-        beginAnew();
-        grow(4);
-        until(() -> nodes.get(3).member().voters().size() == 4);
-        nodes.remove(3).close();
+        foundFourAndStopTheLast();
         Founding.join(directory.resolve("node4"), invitation, "127.0.0.1:" + NetworkTest.freePort());
         ReplicatedStore newer = open(4);
         nodes.add(newer);
@@ -144,10 +141,7 @@ class LossTest extends TestNodes {
     @Test
     @Tag("long")
     void aNodeThatWasRemovedAndStillRunsCountsAsLost() throws Exception {
-        beginAnew();
-        grow(4);
-        until(() -> nodes.get(3).member().voters().size() == 4);
-        nodes.remove(3).close();
+        foundFourAndStopTheLast();
         ReplicatedStore removed = nodes.get(2);
         try (ClusterClient client = new ClusterClient(directory.resolve("node0"))) {
             until(() -> AdmissionTest.isRemoved(client, address(removed)));
@@ -164,12 +158,7 @@ class LossTest extends TestNodes {
     @Test
     @Tag("long")
     void aNodeSaysHowItIsThoughItsLogCannotBeRead() throws Exception {
-        beginAnew();
-        grow(2);
-        divide(2);
-        for (int i = 0; i < 20; i++) {
-            assertEquals(1, run(0, new Add(key("k" + i), 1)));
-        }
+        foundTwoWithKeysInTwoShards();
         nodes.remove(1).close();
         ReplicatedStore node = nodes.get(0);
         until(() ->
@@ -183,12 +172,7 @@ class LossTest extends TestNodes {
     @Test
     @Tag("long")
     void groupsGoOnWhoseLogWasClosedUnderThem() throws Exception {
-        beginAnew();
-        grow(2);
-        divide(2);
-        for (int i = 0; i < 20; i++) {
-            assertEquals(1, run(0, new Add(key("k" + i), 1)));
-        }
+        foundTwoWithKeysInTwoShards();
         nodes.forEach(node -> node.shards().home().context().node().log().close());
         for (int i = 0; i < 20; i++) {
             Key key = key("k" + i);
@@ -221,6 +205,22 @@ class LossTest extends TestNodes {
         until(() -> engine.getOptions().getElectionTimeoutMs() == 1_000);
         nodes.add(open(1));
         assertEquals(1, run(0, new Add(key("k"), 1)));
+    }
+
+    private void foundFourAndStopTheLast() throws Exception {
+        beginAnew();
+        grow(4);
+        until(() -> nodes.get(3).member().voters().size() == 4);
+        nodes.remove(3).close();
+    }
+
+    private void foundTwoWithKeysInTwoShards() throws Exception {
+        beginAnew();
+        grow(2);
+        divide(2);
+        for (int i = 0; i < 20; i++) {
+            assertEquals(1, run(0, new Add(key("k" + i), 1)));
+        }
     }
 
     /** Why a node refuses to go on without others; empty if it does not. */
