@@ -131,6 +131,8 @@ class LossTest extends TestNodes {
         for (int i = 0; i < 3; i++) {
             nodes.remove(0).close();
         }
+        // The others may have elected it while they stopped, and as leader it would bring the older one up to date.
+        until(() -> newer.shards().home().contact().isLost());
         nodes.add(open(3));
         until(() -> recovery("node3", false).contains(address(newer) + " has joined while this node was away"));
         until(() -> recovery("node4", true).isEmpty());
