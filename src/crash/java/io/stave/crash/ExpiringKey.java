@@ -105,6 +105,7 @@ final class ExpiringKey {
             String name = prefix + count++;
             int millis = random.nextInt(1_200, 4_000);
             int seconds = random.nextInt(1, 4);
+            long start = System.nanoTime();
             Answer answer;
             if (random.nextBoolean()) {
                 answer = at.redis().call("SET " + name + " value PX " + millis);
@@ -113,7 +114,7 @@ final class ExpiringKey {
                 millis = seconds * 1_000;
             }
             if (answer.isDone()) {
-                key = new ExpiringKey(name, System.nanoTime(), TimeUnit.MILLISECONDS.toNanos(millis));
+                key = new ExpiringKey(name, Stalls.answered(start), TimeUnit.MILLISECONDS.toNanos(millis));
             }
             return !answer.isRefused();
         }

@@ -85,9 +85,9 @@ final class LockErrand implements Errand {
     }
 
     private void hold(String by, long version, long asked) {
-        long now = System.nanoTime();
-        held = new Held(by, version, now + LIFE_NANOS);
-        history.taken(by, asked, now, now + LIFE_NANOS, version);
+        long until = Stalls.answered(asked) + LIFE_NANOS;
+        held = new Held(by, version, until);
+        history.taken(by, asked, System.nanoTime(), until, version);
     }
 
     private boolean extend(ServerConnection web, Held now) throws IOException {

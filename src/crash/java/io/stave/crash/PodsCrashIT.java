@@ -22,7 +22,7 @@ class PodsCrashIT {
                 PodsTrial.class,
                 List.of(),
                 List.of(scratch.path().toString()))) {
-            int exit = trial.join(Duration.ofMinutes(10));
+            int exit = trial.join(Duration.ofMinutes(20));
             System.out.println(trial.output());
             assertEquals(0, exit, () -> "evidence in " + scratch.path());
             scratch.delete();

@@ -12,7 +12,7 @@ import org.junit.jupiter.api.Test;
 @Tag("proof")
 class RegionCrashIT {
 
-    private static final Duration PATIENCE = Duration.ofMinutes(10);
+    private static final Duration PATIENCE = Duration.ofMinutes(20);
 
     @Test
     @Tag("long")

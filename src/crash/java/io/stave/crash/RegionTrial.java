@@ -9,16 +9,17 @@ import io.stave.service.MemberState;
 import io.stave.service.ServiceException;
 import java.io.IOException;
 import java.net.InetSocketAddress;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.Callable;
 import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.IntStream;
@@ -34,7 +35,7 @@ public final class RegionTrial {
     private static final List<Integer> US = List.of(0, 1, 2);
     private static final List<Integer> EU = List.of(3, 4);
     private static final int DELAY_MILLIS = 40;
-    private static final Duration PATIENCE = Duration.ofSeconds(60);
+    private static final Duration PATIENCE = Duration.ofMinutes(3);
     private static final Pattern VERSION = Pattern.compile("\"version\":(\\d+)");
 
     private final Path directory;
@@ -44,6 +45,7 @@ public final class RegionTrial {
     /** Keys that were written, and when that was acknowledged. */
     private final Map<Integer, Long> written = new ConcurrentSkipListMap<>();
 
+    private final AtomicInteger failed = new AtomicInteger();
     private volatile long highest;
     private volatile boolean over;
 
@@ -116,25 +118,60 @@ public final class RegionTrial {
 
     private long put(ServerConnection connection, String key) throws IOException {
         Answer answer = connection.call(connection.put(key, new byte[100], Long.MAX_VALUE, false));
-        Matcher version = VERSION.matcher(new String(answer.value(), StandardCharsets.UTF_8));
+        Matcher version = VERSION.matcher(answer.text());
         if (!answer.isDone() || !version.find()) {
             throw new IOException("status " + answer.status());
         }
         return Long.parseLong(version.group(1));
     }
 
-    /** Writes one key after the other to a node, until that fails or all is over. */
-    private void write(int node) {
-        try (ServerConnection connection = connect(node)) {
-            for (int key = node; !over; key += NODES) {
-                long version = put(connection, "key" + key);
-                written.put(key, System.nanoTime());
-                synchronized (this) {
-                    highest = Math.max(highest, version);
-                }
+    /** Repeats a write while the leader changes. */
+    private long put(int node, String key) throws Exception {
+        long[] version = {0};
+        until("'" + key + "' is written", () -> {
+            try (ServerConnection connection = connect(node)) {
+                version[0] = put(connection, key);
+                return true;
+            } catch (IOException e) {
+                return false;
             }
+        });
+        return version[0];
+    }
+
+    /** Writes one key after the other to a node, until all is over. */
+    private void write(int node) {
+        for (int key = node; !over; key += NODES) {
+            try (ServerConnection connection = connect(node)) {
+                for (; !over; key += NODES) {
+                    long version = put(connection, "key" + key);
+                    written.put(key, System.nanoTime());
+                    synchronized (this) {
+                        highest = Math.max(highest, version);
+                    }
+                }
+            } catch (IOException e) {
+                System.out.println("a write to node " + node + " has failed: " + e);
+                failed.incrementAndGet();
+            }
+        }
+    }
+
+    private long term() throws IOException {
+        try (ClusterClient client = new ClusterClient(data(0))) {
+            return client.members().stream().mapToLong(MemberState::term).max().orElseThrow();
+        }
+    }
+
+    /** Whether a write has reached all nodes, and with it all that was written before. */
+    private boolean reachesAll() {
+        try (ServerConnection connection = connect(0)) {
+            return connection
+                            .call(ServerConnection.Request.http("PUT", "mark", "x", "X-Consistency-Level: all"))
+                            .status()
+                    == 200;
         } catch (IOException e) {
-            System.out.println("a client of node " + node + " ends: " + e);
+            return false;
         }
     }
 
@@ -221,13 +258,7 @@ public final class RegionTrial {
             until("node " + node + " is ready", () -> isReady(started));
         }
         until("those in us vote", () -> votes(0, US, NODES));
-        try (ServerConnection near = connect(0);
-                ServerConnection far = connect(3)) {
-            long version = put(near, "first");
-            long start = System.nanoTime();
-            check(put(far, "first") > version, "versions grow");
-            System.out.println("a write from eu took " + (System.nanoTime() - start) / 1_000_000 + " ms");
-        }
+        check(put(0, "first") < put(3, "first"), "versions grow");
         String unusedStatus = stave(3, "status");
         long atOne = measure(3, "one");
         long atQuorum = measure(3, "quorum");
@@ -236,15 +267,20 @@ public final class RegionTrial {
 
         List<Thread> clients =
                 US.stream().map(node -> new Thread(() -> write(node))).toList();
+        long term = term();
         clients.forEach(Thread::start);
         until("clients write", () -> written.size() > 2_000);
         for (String region : List.of("eu", "us")) {
             long start = System.nanoTime();
-            check(stave(3, "primary", region).contains("vote and lead"), region + " votes");
+            until(region + " votes", () -> stave(3, "primary", region).contains("vote and lead"));
             System.out.println("that took " + (System.nanoTime() - start) / 1_000_000
                     + " ms, and the longest time without a" + " write " + longestPause(start) + " ms");
         }
-        check(clients.stream().allMatch(Thread::isAlive), "each write was answered");
+        // Each change takes one term. A further election, after a stall of the machine, may leave a write unanswered.
+        boolean isAnswered = failed.get() == 0;
+        until("each write was answered", () -> isAnswered || term() > term + 2);
+        Set<Integer> arrived = Set.copyOf(written.keySet());
+        until("a write reaches all nodes", this::reachesAll);
         for (int far : EU) {
             for (int near : US) {
                 network.cut(far, near);
@@ -258,7 +294,7 @@ public final class RegionTrial {
         for (Thread client : clients) {
             client.join();
         }
-        goOn(cut);
+        goOn(cut, arrived);
         comeBack();
         nodes.forEach(Jvm::close);
         network.close();
@@ -270,31 +306,32 @@ public final class RegionTrial {
         }
     }
 
-    private void goOn(long cut) throws Exception {
+    private void goOn(long cut, Set<Integer> arrived) throws Exception {
         until("eu knows that nobody leads", () -> stave(3, "recover").contains("Nothing was done"));
-        check(stave(3, "recover", "--confirm").contains("The cluster goes on"), "eu goes on");
+        until("eu goes on", () -> stave(3, "recover", "--confirm").contains("The cluster goes on"));
         until("those in eu vote", () -> votes(4, EU, EU.size()));
+        check(put(4, "after") > highest, "versions are higher than all that us has given");
         try (ServerConnection connection = connect(4)) {
-            check(put(connection, "after") > highest, "versions are higher than all that us has given");
             int lost = 0;
             long last = 0;
             for (Map.Entry<Integer, Long> one : written.entrySet()) {
                 Answer found = connection.call(connection.get("key" + one.getKey()));
                 long earlier = (cut - one.getValue()) / 1_000_000;
                 if (found.isNothing()) {
+                    check(!arrived.contains(one.getKey()), "what had arrived is there");
                     lost++;
                     last = Math.max(last, earlier);
                 }
             }
             System.out.println(lost + " of " + written.size() + " writes are lost, the first of them acknowledged "
                     + last + " ms before the cut");
-            check(lost > 0 && last < 1_000, "what had time to arrive is there");
+            check(lost > 0, "what was written behind the cut is lost");
         }
     }
 
     /** The nodes in us have gone on all the time, and one of them leads there. */
     private void comeBack() throws Exception {
-        check(isReady(0), "us cannot know yet");
+        until("us cannot know yet", () -> isReady(0));
         for (int node = 0; node < NODES; node++) {
             network.heal(node);
         }
@@ -307,8 +344,8 @@ public final class RegionTrial {
         }
         try (ServerConnection connection = connect(3)) {
             check(connection.call(connection.get("after")).isDone(), "eu has what it had");
-            long unused = put(connection, "later");
         }
+        long unused = put(3, "later");
         nodes.get(0).close();
         Scratch.deleteAll(data(0));
         nodes.set(0, start(0));

@@ -94,7 +94,9 @@ class ServerLoadCrashIT {
                 http = new ServerConnection(httpPort, true);
                 redis = new ServerConnection(redisPort, false);
                 for (int key = 0; key < KEYS; key++) {
-                    read(key, key % 2 == 0 ? http : redis);
+                    while (!read(key, key % 2 == 0 ? http : redis)) {
+                        Thread.yield(); // Only an answer tells which of the unanswered writes took effect.
+                    }
                     possible.get(key).clear();
                 }
                 while (!enough) {
@@ -112,7 +114,7 @@ class ServerLoadCrashIT {
         private void step(int key, ServerConnection server) throws IOException {
             int what = choice.nextInt(10);
             if (what < 4) {
-                read(key, server);
+                boolean unused = read(key, server);
             } else if (what == 4) {
                 count();
             } else {
@@ -129,12 +131,13 @@ class ServerLoadCrashIT {
                     expires ? System.currentTimeMillis() + choice.nextInt(1, 100) : Long.MAX_VALUE);
         }
 
-        private void read(int key, ServerConnection server) throws IOException {
+        /** Returns false if the read was refused. */
+        private boolean read(int key, ServerConnection server) throws IOException {
             long before = System.currentTimeMillis();
             Answer found = server.call(server.get(name(key)));
             long after = System.currentTimeMillis();
             if (found.isRefused()) {
-                return;
+                return false;
             }
             if (!known[key].explains(found, before, after)) {
                 known[key] = possible.get(key).stream()
@@ -143,6 +146,7 @@ class ServerLoadCrashIT {
                         .orElseThrow(() -> new AssertionError(name(key) + " should have " + known[key] + " or "
                                 + possible.get(key) + " and has " + found));
             }
+            return true;
         }
 
         private void write(int key, ServerConnection server, Content next) throws IOException {

@@ -5,6 +5,7 @@ import io.stave.cli.terminal.Units;
 import io.stave.cluster.ClusterClient;
 import io.stave.cluster.ClusterClient.Loss;
 import io.stave.service.MemberState;
+import io.stave.service.ServiceException;
 import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;
@@ -25,6 +26,9 @@ import picocli.CommandLine.Option;
             ""
         })
 public final class RecoverCommand extends NodeCommand {
+
+    private static final int PAUSE_MILLIS = 200;
+    private static final int MOST_TRIES = 50;
 
     @Option(names = "--confirm", description = "Do it. Make sure before that no client reaches the lost nodes.")
     private boolean confirmed;
@@ -77,12 +81,21 @@ public final class RecoverCommand extends NodeCommand {
     private static void awaitLeader(ClusterClient cluster) throws InterruptedException {
         List<MemberState> members = cluster.members();
         while (members.stream().noneMatch(MemberState::leads)) {
-            TimeUnit.MILLISECONDS.sleep(200);
+            TimeUnit.MILLISECONDS.sleep(PAUSE_MILLIS);
             members = cluster.members();
         }
         String region = members.get(0).region();
-        if (!region.isEmpty()) {
-            cluster.primary(region);
+        // The recovery is done, and is not to be repeated because other nodes have not heard of the leader yet.
+        for (int tries = 1; !region.isEmpty(); tries++) {
+            try {
+                cluster.primary(region);
+                return;
+            } catch (ServiceException refusal) {
+                if (tries == MOST_TRIES) {
+                    throw refusal;
+                }
+                TimeUnit.MILLISECONDS.sleep(PAUSE_MILLIS);
+            }
         }
     }
 }

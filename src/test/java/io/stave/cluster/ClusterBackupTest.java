@@ -98,7 +98,7 @@ class ClusterBackupTest {
 
     private void divide(int count) {
         try (ClusterClient client = new ClusterClient(directory.resolve("node0"))) {
-            client.divide(count);
+            TestNodes.insist(() -> client.divide(count));
         } catch (IOException e) {
             throw new AssertionError(e);
         }
@@ -182,7 +182,7 @@ class ClusterBackupTest {
             clients.add(CompletableFuture.supplyAsync(() -> {
                 long sum = 0;
                 while (!over.get()) {
-                    sum = run(node, new Add(counter, 1)).number();
+                    sum = TestNodes.once(node, new Add(counter, 1));
                 }
                 return sum;
             }));
@@ -253,6 +253,7 @@ class ClusterBackupTest {
 
     /** Makes a backup while one of those stops that store it; returns its name. */
     private String whileANodeStops() throws IOException {
+        var unused = back(1, QUIET); // The last one may be from before the division.
         io.stave.backup.Upload.Result before = back(1, QUIET);
         assertTrue(before.bytes() < before.backup().bytes() / 2, "only what is new is stored");
         String stopped = before.backup().shards().stream()

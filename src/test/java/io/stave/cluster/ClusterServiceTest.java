@@ -96,7 +96,7 @@ class ClusterServiceTest {
         @BeforeAll
         static void divide() throws IOException {
             try (ClusterClient client = new ClusterClient(directory.resolve("node0"))) {
-                client.divide(3);
+                TestNodes.insist(() -> client.divide(3));
             }
             TestNodes.awaitShards(NODES, 3);
         }

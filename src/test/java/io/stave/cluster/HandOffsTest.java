@@ -116,6 +116,7 @@ class HandOffsTest extends TestNodes {
     @Test
     void whatWasWrittenAfterAllWereDownStays() throws IOException {
         growAndAgree(3);
+        int refused = store(0).refusedCount();
         run(0, put("k", "first"));
         nodes.remove(2).close();
         nodes.remove(1).close();
@@ -129,7 +130,7 @@ class HandOffsTest extends TestNodes {
         nodes.add(0, alone);
         until(() -> store(0).waitingCount() == 0);
         assertEquals("newer", get(1, "k", Consistency.QUORUM));
-        assertEquals(1, store(0).refusedCount());
+        assertEquals(refused + 1, store(0).refusedCount());
     }
 
     private static void removedNodesStillShowThem(Path data) throws IOException {
@@ -192,6 +193,7 @@ class HandOffsTest extends TestNodes {
         // Else the leader would not note the delete, for no node takes writes so soon.
         until(() -> nodes.subList(0, 2).stream()
                 .allMatch(node -> node.members().stream().anyMatch(member -> !member.answers())));
+        until(() -> nodes.subList(0, 2).stream().anyMatch(node -> node.member().leads()));
         waitLong();
         assertEquals(Status.HANDED_OFF, one(2, put("k", "late")).status());
         assertFalse(nodes.get(0)
@@ -202,8 +204,8 @@ class HandOffsTest extends TestNodes {
                 == 0);
         restart(2);
         until(() -> store(2).refusedCount() == 1 && store(2).waitingCount() == 0);
+        assertNull(get(2, "k", Consistency.QUORUM));
         assertNull(get(2, "k", Consistency.ONE));
-        assertNull(get(0, "k", Consistency.QUORUM));
         try (ClusterClient client = new ClusterClient(directory.resolve("node0"))) {
             String node = nodes.get(2).member().self().getEndpoint().toString();
             Item late = client.handOffs(node).get(0);

@@ -20,6 +20,7 @@ import io.stave.cluster.node.NodeDirectory;
 import io.stave.cluster.node.NodeFile;
 import io.stave.cluster.route.LocalShard;
 import io.stave.cluster.route.Regions;
+import io.stave.cluster.route.Supervisor;
 import io.stave.cluster.wire.Fields;
 import io.stave.service.Command.Add;
 import io.stave.service.Command.Put;
@@ -108,6 +109,7 @@ class LossTest extends TestNodes {
             int voters = nodes.get(0).member().voters().size(); // one, unless the others have been quick
             assertTrue(sure <= voters / 2 + 1, "a write is not sure of " + sure + " replicas now");
         }
+        awaitReady(0);
         assertEquals(1, run(0, new Add(key("counter"), 1)));
         assertEquals(
                 "v",
@@ -136,6 +138,7 @@ class LossTest extends TestNodes {
         nodes.add(open(3));
         until(() -> recovery("node3", false).contains(address(newer) + " has joined while this node was away"));
         until(() -> recovery("node4", true).isEmpty());
+        awaitReady(0);
         assertEquals(2, run(0, new Add(key("k"), 1)));
     }
 
@@ -153,6 +156,7 @@ class LossTest extends TestNodes {
         nodes.remove(0).close();
         nodes.add(open(3));
         until(() -> recovery("node3", true).isEmpty());
+        awaitReady(1);
         assertEquals(1, run(1, new Add(key("k"), 1)));
     }
 
@@ -209,6 +213,11 @@ class LossTest extends TestNodes {
         assertEquals(1, run(0, new Add(key("k"), 1)));
     }
 
+    /** A node that has not reached a leader for long does not let a write wait for the election. */
+    private void awaitReady(int node) {
+        until(() -> nodes.get(node).health().ready());
+    }
+
     private void foundFourAndStopTheLast() throws Exception {
         beginAnew();
         grow(4);
@@ -259,7 +268,15 @@ class LossTest extends TestNodes {
             assertFalse(nodes.get(0).member().isLed());
             assertTrue(client.recover(true).nodes().contains(address(nodes.get(0))));
         }
+        awaitReady(0);
         assertEquals(2, run(0, new Add(key("k"), 1)));
+        // While it catches up, it may hear that it once had more. Then it stops, and joins anew at its next start.
+        Supervisor emptied = nodes.get(1).shards().home().supervisor();
+        until(() -> emptied.isStopped() || nodes.get(0).member().voters().size() == 2);
+        if (emptied.isStopped()) {
+            restart(1);
+        }
+        awaitReady(1);
         until(() -> nodes.get(0).member().voters().size() == 2);
         assertEquals(3, run(1, new Add(key("k"), 1)));
     }
@@ -305,14 +322,15 @@ class LossTest extends TestNodes {
                 }
             }
             until(() -> nodes.stream().noneMatch(node -> node.shardList().get(0).isLed()));
+            // It is refused while the replica that is left counts on its leader.
             until(() -> {
                 try {
                     return client.recover(false).lost().size() == 2;
                 } catch (ServiceException e) {
-                    return false; // The replica that is left still counts on its leader.
+                    return false;
                 }
             });
-            assertEquals(2, client.recover(true).lost().size());
+            insist(() -> assertEquals(2, client.recover(true).lost().size()));
         }
         until(() -> nodes.get(0).shardList().get(0).isLed());
         assertEquals(2, run(0, new Add(key("counter"), 1)));

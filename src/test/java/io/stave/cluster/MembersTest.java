@@ -217,20 +217,19 @@ class MembersTest {
     void eachKnowsHowTheOthersAre() throws IOException {
         NODES.get(1).announce("one:7379", "one:6379");
         until(() -> seen(0, 1).http().equals("one:7379") && seen(2, 1).redis().equals("one:6379"));
-        int leader = leader();
         until(() -> NODES.stream().allMatch(node -> node.members().stream()
                 .filter(MemberState::leads)
                 .map(MemberState::node)
                 .toList()
-                .equals(List.of(ADDRESSES.get(leader)))));
+                .equals(List.of(ADDRESSES.get(leader())))));
+        int leader = leader();
         int other = (leader + 1) % COUNT;
         MeterRegistry registry = new SimpleMeterRegistry();
         NODES.get(other).bindTo(registry);
         Gauge answering = registry.get("stave.cluster.answering.members").gauge();
-        assertEquals(COUNT, answering.value());
+        until(() -> answering.value() == COUNT);
         NODES.get(leader).close();
-        until(() -> !seen(other, leader).answers());
-        assertEquals(COUNT - 1, answering.value());
+        until(() -> !seen(other, leader).answers() && answering.value() == COUNT - 1);
         assertTrue(seen(other, other).answers());
         NODES.set(leader, open(leader));
     }

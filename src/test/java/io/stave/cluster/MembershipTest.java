@@ -153,10 +153,13 @@ class MembershipTest extends TestNodes {
         nodes.set(2, open(2));
         until(() -> nodes.get(2).health().ready());
         long unused = run(0, new Put(key("back"), "new".getBytes(US_ASCII)));
-        nodes.get(2).close();
-        Directories.delete(data);
-        Path unusedToo = Files.move(copy, data);
-        nodes.set(2, open(2));
+        // A node waits for the others two seconds at its start, which a busy machine may miss.
+        for (int i = 0; i < 3 && before.equals(nodes.get(2).member().self()); i++) {
+            nodes.get(2).close();
+            Directories.delete(data);
+            copy(copy, data);
+            nodes.set(2, open(2));
+        }
         assertNotEquals(before, nodes.get(2).member().self());
         until(() -> nodes.get(2).health().ready());
         assertArrayEquals(

@@ -106,7 +106,7 @@ class RegionsTest extends TestNodes {
                 }
                 return sum;
             });
-            client.primary("eu");
+            insist(() -> client.primary("eu"));
             until(() -> vote(2, 3) || counting.isDone());
             over.set(true);
             long sum = counting.join();
@@ -195,6 +195,7 @@ class RegionsTest extends TestNodes {
         }
         nodes.get(1).close();
         nodes.set(1, open(3));
+        until(() -> nodes.get(1).health().ready());
         assertEquals(24, run(1, new Add(key("counter"), 1)));
     }
 

@@ -232,8 +232,8 @@ class ReplicatedStoreTest {
             Transaction add = new Transaction(List.of(new Add(key("adds"), 1)), List.of(), false, once);
             adds.add(OPEN.get(other).execute(add, Consistency.QUORUM));
         }
-        long cut = System.nanoTime();
         OPEN.get(leader).network().close();
+        long cut = System.nanoTime();
         adds.forEach(CompletableFuture::join); // without an error
         assertEquals("300", text(other, key("adds")));
         run(other, new Put(counter, bytes("2")));
@@ -342,6 +342,7 @@ class ReplicatedStoreTest {
         var unused = OPEN.get(0).get(passing, Consistency.QUORUM).join(); // by then this node has the write
         TestNodes.until(() -> OPEN.get(0).get(passing, Consistency.ONE).join() == null);
         assertTrue(OPEN.get(0).now() >= soon);
+        TestNodes.until(() -> text(0, passing) == null); // which brings the time into the log
         assertNull(text(2, passing));
     }
 

@@ -125,7 +125,7 @@ class ShardReplicasTest extends TestNodes {
                 .filter(node -> !kept.contains(all.get(node)))
                 .findFirst()
                 .orElseThrow();
-        int late = (spare + 1) % 4;
+        int late = spare == 1 ? 2 : 1; // Not the first, which is asked for the shards.
         nodes.get(late).close();
         ask(1);
         until(() -> has(nodes.get(spare), 2));
@@ -158,9 +158,13 @@ class ShardReplicasTest extends TestNodes {
         run(0, new SetExpiry(key("kept"), Value.NEVER, SetExpiry.When.ALWAYS));
         ahead = TimeUnit.MINUTES.toMillis(20);
         nanosAhead = TimeUnit.MINUTES.toNanos(20);
-        while (nodes.get(0).member().replica().time() < soon) {
-            ask(1); // which is an entry of the log
-        }
+        // A read that finds the time of the log out of date adds an entry to it.
+        until(() -> nodes.get(0)
+                .shards()
+                .home()
+                .read(Consistency.QUORUM, Replica::time)
+                .handle((time, failure) -> failure == null && time >= soon)
+                .join());
         Path data = ReplicaMachine.data(NodeDirectory.of(directory.resolve("node2")));
         try (Stave store =
                 Stave.open(data, Options.defaults().clock(InstantSource.fixed(Instant.ofEpochMilli(soon))))) {

@@ -8,15 +8,19 @@ import io.stave.cluster.machine.Machine;
 import io.stave.cluster.route.ShardMap.Part;
 import io.stave.service.Command;
 import io.stave.service.Key;
+import io.stave.service.KeyValueService;
 import io.stave.service.KeyValueService.Consistency;
 import io.stave.service.Namespace;
+import io.stave.service.ServiceException;
 import io.stave.service.Transaction;
+import io.stave.service.Transaction.Idempotency;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.UUID;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
 import org.junit.jupiter.api.AfterAll;
@@ -211,9 +215,37 @@ public abstract class TestNodes {
                 .number();
     }
 
+    /** For long loops: a stall may bring another leader, to whom a write is sent again if it has an idempotency key. */
+    static long once(KeyValueService node, Command command) {
+        byte[] id = UUID.randomUUID().toString().getBytes(US_ASCII);
+        Idempotency once = new Idempotency(Namespace.DEFAULT, id, new byte[32]);
+        return node.execute(new Transaction(List.of(command), List.of(), false, once), Consistency.QUORUM)
+                .join()
+                .result()
+                .number();
+    }
+
     void ask(int count) throws IOException {
         try (ClusterClient client = new ClusterClient(directory.resolve("node0"))) {
-            client.divide(count);
+            insist(() -> client.divide(count));
+        }
+    }
+
+    /** Repeats a request about the cluster while it is refused, as it is whenever the leader changes. */
+    public static void insist(Runnable request) {
+        List<ServiceException> refusals = new ArrayList<>();
+        try {
+            until(() -> {
+                try {
+                    request.run();
+                    return true;
+                } catch (ServiceException refusal) {
+                    refusals.add(refusal);
+                    return false;
+                }
+            });
+        } catch (AssertionError e) {
+            throw refusals.isEmpty() ? e : new AssertionError(refusals.get(refusals.size() - 1));
         }
     }
 

@@ -12,6 +12,7 @@ import io.stave.cli.terminal.Style;
 import io.stave.cli.terminal.Terminal;
 import io.stave.cluster.ClusterClient;
 import io.stave.cluster.Founding;
+import io.stave.cluster.TestNodes;
 import io.stave.server.run.Server;
 import io.stave.server.run.StartException;
 import io.stave.server.run.TestServer;
@@ -86,7 +87,7 @@ class BackupCommandTest {
     /** Has the data of the one node of a cluster spread over two shards. */
     private static void divide(Path data) throws Exception {
         try (ClusterClient client = new ClusterClient(data)) {
-            client.divide(2);
+            TestNodes.insist(() -> client.divide(2));
             while (client.shards().size() < 2) {
                 Thread.sleep(50);
             }

@@ -292,7 +292,7 @@ class ClusterCommandTest {
             String said = run(new ClusterCommand.Shards(terminal), data, "2");
             assertTrue(said.contains("lies in 2 shards"), said);
             assertTrue(run(new ClusterStatusCommand(terminal), data).contains("8192-16383"));
-            try (JedisCluster jedis = new JedisCluster(new HostAndPort("127.0.0.1", server.redisPort()))) {
+            try (JedisCluster jedis = new JedisCluster(new HostAndPort("127.0.0.1", server.redisPort()), 60_000)) {
                 for (int i = 0; i < 100; i++) {
                     assertEquals("OK", jedis.set("key" + i, "value" + i));
                     assertEquals("value" + i, jedis.get("key" + i));

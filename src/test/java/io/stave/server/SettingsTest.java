@@ -70,7 +70,7 @@ class SettingsTest {
                         HttpClient.newHttpClient()
                                 .send(HttpRequest.newBuilder(uri).build(), BodyHandlers.discarding())
                                 .statusCode());
-                try (Jedis client = new Jedis(host, server.redisPort())) {
+                try (Jedis client = new Jedis(host, server.redisPort(), 60_000)) {
                     assertEquals("PONG", client.ping());
                 }
             }

@@ -291,6 +291,9 @@ public final class Recovery {
     private Struct leadAlone(Struct request) {
         LocalShard shard = Objects.requireNonNull(shards.local((int) Fields.number(request, "group")));
         shard.member().epoch().leadAlone(NodeFile.peers(Fields.texts(request, "learners")));
+        if (shard == home) {
+            members.forget(); // A look since the epoch has begun may have noted the former voters again.
+        }
         shard.member().lead();
         return Fields.of();
     }

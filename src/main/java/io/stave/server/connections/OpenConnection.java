@@ -79,11 +79,16 @@ final class OpenConnection extends ChannelDuplexHandler {
     void giveUpPlace() {
         SparePlace place = spare;
         if (place != null && place.isOver()) {
-            channel.eventLoop().execute(() -> {
-                if (place.isOver()) {
-                    channel.unsafe().close(channel.voidPromise());
-                }
-            });
+            // A task that is due at once would run before the event loop looks at its sockets.
+            var unused = channel.eventLoop()
+                    .schedule(
+                            () -> {
+                                if (place.isOver()) {
+                                    channel.unsafe().close(channel.voidPromise());
+                                }
+                            },
+                            1,
+                            TimeUnit.MILLISECONDS);
         }
     }
 

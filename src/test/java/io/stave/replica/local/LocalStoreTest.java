@@ -212,8 +212,12 @@ class LocalStoreTest {
         Key second = Key.of(Namespace.of("small"), bytes("b"));
         Transaction more = Transaction.of(new Put(second, new byte[60]));
         assertEquals(Reason.QUOTA_EXCEEDED, reason(service.execute(more, Consistency.QUORUM)));
-        service.recount();
-        assertTrue(run(new Put(second, new byte[60])).done());
+        do {
+            service.recount(); // It does nothing while the store counts by itself.
+        } while (service.execute(more, Consistency.QUORUM)
+                .handle((done, failure) -> failure != null)
+                .join());
+        assertEquals(60, text(second).length());
     }
 
     @Test
@@ -305,6 +309,9 @@ class LocalStoreTest {
                 Map.of(Namespace.of("small"), 100L));
         writing.lock();
         CompletableFuture<Outcome> before = service.execute(Transaction.of(new Get(KEY)), Consistency.QUORUM);
+        while (!writing.hasQueuedThreads()) { // From then on, what comes is written together.
+            Thread.onSpinWait();
+        }
         Key large = Key.of(Namespace.of("small"), bytes("large"));
         Key tooMuch = Key.of(Namespace.of("small"), bytes("too much"));
         CompletableFuture<Outcome> full =

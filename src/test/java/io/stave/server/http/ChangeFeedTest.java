@@ -9,6 +9,8 @@ import io.stave.server.run.Server;
 import io.stave.server.run.TestServer;
 import io.vertx.core.json.JsonObject;
 import java.io.IOException;
+import java.net.InetAddress;
+import java.net.Socket;
 import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
@@ -244,6 +246,19 @@ class ChangeFeedTest {
     private static JsonObject data(String line) {
         assertTrue(line.startsWith("data: "), line);
         return new JsonObject(line.substring("data: ".length()));
+    }
+
+    /** Load balancers and pools open connections before they need them. */
+    @Test
+    void stopOfTheServerDoesNotWaitForWhoHasSaidNothing() throws Exception {
+        try (Socket silent = new Socket(InetAddress.getLoopbackAddress(), server.httpPort())) {
+            String unused = changes("").getString("cursor");
+            long began = System.nanoTime();
+            server.close();
+            assertTrue(System.nanoTime() - began < 7_000_000_000L);
+            assertEquals(-1, silent.getInputStream().read());
+        }
+        start();
     }
 
     @Test

@@ -11,6 +11,7 @@ import io.stave.server.redis.RawClient;
 import io.stave.server.run.Server;
 import io.stave.server.run.TestServer;
 import io.stave.service.Namespace;
+import io.vertx.core.json.JsonObject;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.net.InetAddress;
@@ -266,13 +267,18 @@ class HttpFrontEndTest {
         assertEquals("bytes */10", header(none, "Content-Range"));
     }
 
+    private void assertLives(String ttl, long seconds) {
+        long began = System.nanoTime();
+        assertTrue(text(put("/kv/ttl?ttl=" + ttl, "x")).contains("\"expires\":\""));
+        long left = new JsonObject(text(get("/api/v1/keys/ttl"))).getLong("ttl");
+        assertTrue(left <= seconds && left >= seconds - (System.nanoTime() - began) / 1_000_000_000, left + " s");
+    }
+
     @Test
     void valuesExpire() {
-        assertTrue(text(put("/kv/ttl?ttl=2h", "x")).contains("\"expires\":\""));
-        assertTrue(text(get("/api/v1/keys/ttl")).contains("\"ttl\":7200,"));
+        assertLives("2h", 7200);
         assertFalse(header(get("/kv/ttl"), "Stave-Expires").isEmpty());
-        put("/kv/ttl?ttl=90", "x");
-        assertTrue(text(get("/api/v1/keys/ttl")).contains("\"ttl\":90,"));
+        assertLives("90", 90);
         put("/kv/ttl", "x");
         assertTrue(text(get("/api/v1/keys/ttl")).contains("\"ttl\":null"));
         for (String wrong : List.of("0", "-1", "1x", "", "40000d", "9999999999")) {

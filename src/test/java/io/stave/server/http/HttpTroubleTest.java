@@ -477,6 +477,7 @@ class HttpTroubleTest {
         try (Socket socket = new Socket(InetAddress.getLoopbackAddress(), port)) {
             socket.getOutputStream().write(half.getBytes(UTF_8));
             assertEquals(first, new String(socket.getInputStream().readNBytes(first.length()), UTF_8));
+            assertEquals(200, send("GET", "/livez", "").statusCode()); // By then the server has read it.
             CompletableFuture<String> last = CompletableFuture.supplyAsync(() -> {
                 try {
                     return new String(socket.getInputStream().readAllBytes(), UTF_8);
@@ -504,7 +505,7 @@ class HttpTroubleTest {
     @Test
     void bodiesThatComeFastEnoughMayTakeLong() throws IOException {
         try (Socket socket = new Socket(InetAddress.getLoopbackAddress(), port)) {
-            int length = SlowClients.BYTES_PER_SECOND * 2 * SlowClients.BODY_SECONDS;
+            int length = SlowClients.BYTES_PER_SECOND * 3 * SlowClients.BODY_SECONDS;
             String head = "PUT /kv/a HTTP/1.1\r\nHost: localhost\r\nConnection: close\r\nContent-Length: "
                     + (length + 1) + "\r\n\r\n";
             socket.getOutputStream().write((head + "x".repeat(length)).getBytes(UTF_8));

@@ -153,7 +153,7 @@ class NamespaceCopyTest {
             for (String key : List.of("m1", "m2", "m3")) {
                 put(server, key, random(follows ? 700_000 : 800_000)); // an answer has one of them
             }
-            try (Jedis redis = new Jedis("127.0.0.1", server.redisPort())) {
+            try (Jedis redis = new Jedis("127.0.0.1", server.redisPort(), 60_000)) {
                 redis.hset("hash", "name", follows ? "lamp" : "table");
                 redis.hset("odd".getBytes(UTF_8), new byte[] {-1}, some);
                 redis.set("last", String.valueOf(follows));

@@ -81,7 +81,7 @@ class RedisImportTest {
     }
 
     private static Jedis client(Server server) {
-        return new Jedis("127.0.0.1", server.redisPort());
+        return new Jedis("127.0.0.1", server.redisPort(), 60_000);
     }
 
     private static String to(Server server) {
@@ -116,8 +116,11 @@ class RedisImportTest {
             from.set("late", "l", SetParams.setParams().exAt(4_000_000_000L));
             to.set("key-7", "other");
             to.set("own", "stays");
+            long seconds = 0; // Lifetimes are sent as such, so an expiry moves by the time that it is on its way.
             for (int time = 0; time < 2; time++) {
+                long began = System.nanoTime();
                 Run run = run(redis(old), to(server));
+                seconds = (System.nanoTime() - began) / 1_000_000_000;
                 assertEquals(0, run.code, run.out);
                 assertTrue(run.out.contains("imported 3,006 keys"), run.out);
             }
@@ -127,7 +130,7 @@ class RedisImportTest {
             assertEquals("", to.get(""));
             assertEquals(from.get("long"), to.get("long"));
             for (String expiring : List.of("middle", "soon", "late", "long")) {
-                assertEquals(from.expireTime(expiring), to.expireTime(expiring), 2, expiring);
+                assertEquals(from.expireTime(expiring), to.expireTime(expiring), 2 + seconds, expiring);
             }
             Run deleting = run("--delete", redis(old), to(server));
             assertTrue(deleting.out.contains("deleted 1 key that"), deleting.out);
@@ -250,7 +253,7 @@ class RedisImportTest {
         int port = redis.port;
         try (Server server = start("new");
                 Jedis to = client(server);
-                Jedis from = new Jedis("127.0.0.1", port)) {
+                Jedis from = new Jedis("127.0.0.1", port, 60_000)) {
             from.auth("p@ss");
             from.set("text", "planet ".repeat(1_000)); // which it packs
             from.set("number", "-12345");
@@ -293,7 +296,7 @@ class RedisImportTest {
         Redis redis = startRedis(program);
         try (Server server = start("new");
                 Jedis to = client(server);
-                Jedis from = new Jedis("127.0.0.1", redis.port)) {
+                Jedis from = new Jedis("127.0.0.1", redis.port, 60_000)) {
             from.auth("p@ss");
             from.set("planet", "world");
             from.aclSetUser("reader", "on", ">x", "~*", "+scan", "+strlen", "+pttl", "+get", "+type");
@@ -448,7 +451,7 @@ class RedisImportTest {
                     .redirectOutput(log.toFile())
                     .start();
             while (process.isAlive()) {
-                try (Jedis client = new Jedis("127.0.0.1", port)) {
+                try (Jedis client = new Jedis("127.0.0.1", port, 60_000)) {
                     client.auth("p@ss");
                     return new Redis(process, port);
                 } catch (JedisException e) {

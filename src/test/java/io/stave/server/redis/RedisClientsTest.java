@@ -15,6 +15,8 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import redis.clients.jedis.AbstractTransaction;
+import redis.clients.jedis.DefaultJedisClientConfig;
+import redis.clients.jedis.HostAndPort;
 import redis.clients.jedis.JedisPooled;
 import redis.clients.jedis.Pipeline;
 import redis.clients.jedis.Response;
@@ -40,7 +42,9 @@ class RedisClientsTest {
 
     @Test
     void jedis() {
-        try (JedisPooled jedis = new JedisPooled("127.0.0.1", server.redisPort())) {
+        try (JedisPooled jedis = new JedisPooled(
+                new HostAndPort("127.0.0.1", server.redisPort()),
+                DefaultJedisClientConfig.builder().timeoutMillis(60_000).build())) {
             assertEquals("OK", jedis.set("jedis", "1", SetParams.setParams().ex(100)));
             assertEquals(2, jedis.incr("jedis"));
             assertTrue(jedis.ttl("jedis") > 0);

@@ -410,9 +410,18 @@ class GrpcTest {
     void quotasSayWhenToComeAgain() {
         GetRequest.Builder request =
                 GetRequest.newBuilder().setNamespace("busy").setKey(bytes("k"));
+        long began = System.nanoTime();
         assertRefused(Code.NOT_FOUND, "KEY_NOT_FOUND", () -> get(request));
-        StatusRuntimeException refusal =
-                assertRefused(Code.RESOURCE_EXHAUSTED, "TOO_MANY_REQUESTS", () -> get(request));
+        StatusRuntimeException refusal;
+        int more = 0; // One is let in for each second.
+        do {
+            refusal = assertThrows(StatusRuntimeException.class, () -> get(request));
+        } while (refusal.getStatus().getCode() == Code.NOT_FOUND
+                && ++more <= (System.nanoTime() - began) / 1_000_000_000);
+        StatusRuntimeException last = refusal;
+        assertRefused(Code.RESOURCE_EXHAUSTED, "TOO_MANY_REQUESTS", () -> {
+            throw last;
+        });
         assertEquals("1000", GrpcClient.trailer(refusal, "grpc-retry-pushback-ms"));
     }
 

@@ -7,6 +7,7 @@ import io.stave.Durability;
 import io.stave.cluster.ClusterClient;
 import io.stave.cluster.Founding;
 import io.stave.cluster.NetworkTest;
+import io.stave.cluster.TestNodes;
 import io.stave.server.redis.RawClient;
 import io.stave.server.run.Server;
 import io.stave.server.run.TestServer;
@@ -61,7 +62,7 @@ class ClusterKeyEventsTest {
             until(() -> call(node, "SET", "ready", node).equals("+OK"));
         }
         try (ClusterClient client = new ClusterClient(directory.resolve("0"))) {
-            client.divide(2);
+            TestNodes.insist(() -> client.divide(2));
         }
         until(() -> call(0, "CLUSTER", "INFO").contains("cluster_size:2"));
         assertEquals("+OK", call(0, "CONFIG", "SET", "notify-keyspace-events", "E$x"));
