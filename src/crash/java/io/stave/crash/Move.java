@@ -1,5 +1,6 @@
 package io.stave.crash;
 
+import java.util.function.BooleanSupplier;
 import io.stave.crash.TestCluster.Deed;
 import java.io.IOException;
 import java.util.EnumSet;
@@ -44,6 +45,13 @@ enum Move {
         @Override
         void make(TestCluster cluster, int node, int amount) throws IOException {
             cluster.isolate(node);
+        }
+    },
+    /** Two nodes reach each other, and no third one. */
+    SPLIT(2) {
+        @Override
+        void make(TestCluster cluster, int node, int amount) throws IOException {
+            cluster.isolate(node, cluster.operator.other(node, amount));
         }
     },
     /** The node is cut off three times, for a moment. */
@@ -113,6 +121,18 @@ enum Move {
         @Override
         void make(TestCluster cluster, int node, int amount) throws IOException {
             cluster.turnOn(node, Switches.FAILING_DISK, 1);
+        }
+    },
+    /** The disk fails twice, and the node has some seconds to come back in between. */
+    FLAKY_DISK(2) {
+        @Override
+        void make(TestCluster cluster, int node, int amount) throws IOException, InterruptedException {
+            for (int i = 0; i < 2; i++) {
+                FAILING_DISK.make(cluster, node, amount);
+                within(2, () -> !cluster.isReady(node));
+                cluster.node(node).turnOff(Switches.FAILING_DISK);
+                within(i == 0 && cluster.node(node).runs() ? 8 : 0, () -> cluster.isReady(node));
+            }
         }
     },
     FULL_DISK(1) {
@@ -262,10 +282,7 @@ enum Move {
     GO_AROUND(0) {
         @Override
         void make(TestCluster cluster, int node, int amount) throws IOException, InterruptedException {
-            if (cluster.spoilt() != TestCluster.NOBODY) {
-                GO_ON_WITHOUT.make(cluster, node, amount);
-            }
-            cluster.heal(cluster.probes::allShowWitness);
+            heal(cluster, node, amount);
             int leader = cluster.leader();
             int other = cluster.operator.other(leader, amount);
             if (amount % 3 != 0) {
@@ -276,7 +293,33 @@ enum Move {
             }
             cluster.probes.awaitService(any -> false);
         }
+    },
+    /**
+     * All is healed, and two nodes are in trouble. Of three one stays away, and so does one that joins meanwhile. Of
+     * more, two are cut off until they take writes by themselves, and one of them stays away.
+     */
+    GO_ON_AFTER_TWO(0) {
+        @Override
+        void make(TestCluster cluster, int node, int amount) throws IOException, InterruptedException {
+            heal(cluster, node, amount);
+            int first = cluster.operator.other(TestCluster.NOBODY, amount); // The node may have left by now.
+            if (cluster.members().size() > TestCluster.NODES) {
+                SPLIT.make(cluster, first, amount);
+                within(15, () -> cluster.probes.handsOff(first));
+                GO_ON_WITHOUT.make(cluster, first, amount);
+            } else {
+                GO_ON_WITHOUT.make(cluster, first, amount);
+                int newcomer = cluster.operator.spare();
+                cluster.calm();
+                cluster.operator.join(newcomer, "");
+                cluster.lose(newcomer);
+                cluster.probes.awaitService(any -> false);
+            }
+        }
     };
+
+    /** A schedule ends with one of these. */
+    static final List<Move> ENDINGS = List.of(GO_ON_WITHOUT, GO_ON_WITHOUT, GO_AROUND, GO_ON_AFTER_TWO);
 
     /** Each schedule has these, so that something goes on. */
     static final Set<Move> CURES = EnumSet.of(START, RESUME, HEAL_NETWORK, CLOCK_IS_RIGHT, DISK_IS_WELL);
@@ -286,6 +329,21 @@ enum Move {
 
     Move(int weight) {
         this.weight = weight;
+    }
+
+    private static void heal(TestCluster cluster, int node, int amount) throws IOException, InterruptedException {
+        if (cluster.spoilt() != TestCluster.NOBODY) {
+            GO_ON_WITHOUT.make(cluster, node, amount);
+        }
+        cluster.heal(cluster.probes::allShowWitness);
+    }
+
+    /** Waits for something that other faults may prevent. */
+    private static void within(int seconds, BooleanSupplier condition) throws InterruptedException {
+        long end = System.nanoTime() + TimeUnit.SECONDS.toNanos(seconds);
+        while (System.nanoTime() - end < 0 && !condition.getAsBoolean()) {
+            TimeUnit.MILLISECONDS.sleep(50);
+        }
     }
 
     /** Does it. What cannot be done now is left out. */

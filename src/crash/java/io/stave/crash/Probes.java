@@ -95,6 +95,13 @@ final class Probes {
                 == KEYS;
     }
 
+    /** Whether a node takes a write by itself, for it reaches no leader. */
+    boolean handsOff(int node) {
+        return ask(node, Request.http("PUT", "probe-alone", "value", PlainWrites.ONE))
+                .text()
+                .contains("handed_off");
+    }
+
     /** Waits until all replicas have what was written so far. */
     void awaitEqual() throws InterruptedException {
         cluster.await(() -> answersAll(

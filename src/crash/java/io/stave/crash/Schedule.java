@@ -77,7 +77,7 @@ record Schedule(List<Entry> entries) {
         for (int i = 0; i < length; i++) {
             entries.add(Entry.random(random, moves.get(random.nextInt(moves.size()))));
         }
-        entries.add(Entry.random(random, random.nextInt(4) == 0 ? Move.GO_AROUND : Move.GO_ON_WITHOUT));
+        entries.add(Entry.random(random, Move.ENDINGS.get(random.nextInt(Move.ENDINGS.size()))));
         return new Schedule(entries);
     }
 

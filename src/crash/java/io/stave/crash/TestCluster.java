@@ -1,5 +1,6 @@
 package io.stave.crash;
 
+import io.stave.CorruptionException;
 import io.stave.StaveException;
 import io.stave.cluster.ClusterClient;
 import io.stave.cluster.Founding;
@@ -488,6 +489,12 @@ final class TestCluster implements AutoCloseable {
                     try (Replica replica = new Replica(data, transaction -> new CompletableFuture<>(), Runnable::run)) {
                         digests.computeIfAbsent(root.relativize(data), shard -> new ArrayList<>())
                                 .add(replica.digest());
+                    } catch (CorruptionException e) {
+                        // Data that was divided keeps what has moved on for a while, and nobody reads that.
+                        if (!nodes.get(i).hasRotted || !deeds.containsKey(Deed.DIVIDE)) {
+                            throw e;
+                        }
+                        System.out.println("Not compared, for it has rotted: " + data);
                     }
                 }
             }
@@ -555,12 +562,14 @@ final class TestCluster implements AutoCloseable {
         network.cut(from, to);
     }
 
-    /** Cuts a node off from the others, but not from the clients. */
-    void isolate(int node) throws IOException {
-        for (int other = 0; other < MOST_NODES; other++) {
-            if (other != node) {
-                cut(node, other);
-                cut(other, node);
+    /** Cuts some nodes off from the others, but not from each other, nor from the clients. */
+    void isolate(Integer... some) throws IOException {
+        for (int node : some) {
+            for (int other = 0; other < MOST_NODES; other++) {
+                if (!List.of(some).contains(other)) {
+                    cut(node, other);
+                    cut(other, node);
+                }
             }
         }
     }

@@ -37,6 +37,9 @@ final class TestNode {
     /** How often it has lost what it had. */
     final AtomicInteger losses = new AtomicInteger();
 
+    /** Whether {@link #rot} has ever damaged its disk. */
+    volatile boolean hasRotted;
+
     volatile @Nullable Jvm process;
     private volatile boolean paused;
 
@@ -183,6 +186,7 @@ final class TestNode {
 
     /** Changes a bit wherever its files have some bytes, also while it runs. */
     void rot(byte[] bytes) throws IOException {
+        hasRotted = true;
         String sought = new String(bytes, StandardCharsets.ISO_8859_1);
         try (Stream<Path> all = Files.walk(data())) {
             for (Path file : all.filter(Files::isRegularFile).toList()) {
