@@ -1,12 +1,12 @@
 package io.stave.crash;
 
-import java.util.function.BooleanSupplier;
 import io.stave.crash.TestCluster.Deed;
 import java.io.IOException;
 import java.util.EnumSet;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
+import java.util.function.BooleanSupplier;
 
 /** What a {@link Schedule} does to a {@link TestCluster}. Each can be done at any time. */
 enum Move {
@@ -310,8 +310,12 @@ enum Move {
             } else {
                 GO_ON_WITHOUT.make(cluster, first, amount);
                 int newcomer = cluster.operator.spare();
-                cluster.calm();
-                cluster.operator.join(newcomer, "");
+                cluster.add(newcomer);
+                // With shards it is not ready, for that would say that another node may be stopped.
+                cluster.await(() -> {
+                    cluster.startAgain(newcomer);
+                    return cluster.node(newcomer).isMember();
+                });
                 cluster.lose(newcomer);
                 cluster.probes.awaitService(any -> false);
             }

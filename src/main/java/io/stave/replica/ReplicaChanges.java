@@ -357,14 +357,29 @@ public final class ReplicaChanges {
             return null;
         }
         List<KeyChange> changes = new ArrayList<>();
+        Write last = null; // of a client's key
         for (Write write : done.writes()) {
             Value value = write.value;
-            if (!write.key.isOfService() && !done.isReplaced(write)) {
-                long expiry = value == null ? Value.NEVER : value.expiry();
-                changes.add(new KeyChange(write.key, write.version(), write.version(), value == null, expiry));
+            last = write.key.isOfService() ? last : write;
+            if (!done.isReplaced(write) && (write == last || notesMiss(write, last))) {
+                Value shown = write == last ? value : null;
+                long expiry = shown == null ? Value.NEVER : shown.expiry();
+                changes.add(
+                        new KeyChange(write.key.subject(), write.version(), write.version(), shown == null, expiry));
             }
         }
         return changes;
+    }
+
+    /**
+     * Whether this notes a delete that has found nothing. It takes the place of the note of an earlier delete, which
+     * the disk shows no more: whoever has begun there has to hear of it.
+     */
+    private static boolean notesMiss(Write note, @Nullable Write before) {
+        return note.key.isLastWrite()
+                && note.value != null
+                && note.value.bytes().length == 0
+                && (before == null || before.version() != note.version() || !before.key.equals(note.key.subject()));
     }
 
     /**

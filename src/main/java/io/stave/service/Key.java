@@ -111,6 +111,11 @@ public final class Key implements Comparable<Key> {
         return ofService(LAST_WRITE, stored);
     }
 
+    /** Whether this is such a record. */
+    public boolean isLastWrite() {
+        return stored[0] == LAST_WRITE;
+    }
+
     /** What the keys of {@link #lastWrite} begin with for all keys that begin with some bytes in the store. */
     public static byte[] lastWrites(byte[] prefix) {
         return ofService(LAST_WRITE, prefix).stored();

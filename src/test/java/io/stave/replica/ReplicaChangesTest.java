@@ -136,6 +136,29 @@ class ReplicaChangesTest {
         }
     }
 
+    /** The second delete finds nothing, and is noted for hand-offs, where the first one was. */
+    @Test
+    void aDeleteThatWasRepeatedIsShownToWhoGoesFromTheDiskToMemory() {
+        Random random = new Random(1);
+        append(ReplicaChanges.mark());
+        put(1, Value.NEVER);
+        append(Transaction.of(new Delete(key(1))));
+        put(2, Value.NEVER);
+        put(3, Value.NEVER);
+        append(Transaction.of(new Delete(key(1))));
+        TransactionForm.stamp(log.get(5), time, TransactionForm.NOTES_TIMES);
+        try (Replica fromDisk = open(next());
+                Replica fromMemory = open(next())) {
+            catchUp(fromMemory, 1, random);
+            assertTrue(find(fromMemory, -1, 1).isKnown());
+            catchUp(fromMemory, 6, random);
+            catchUp(fromDisk, 6, random);
+            Found first = find(fromDisk, 2, 1);
+            assertEquals(List.of(key(2)), keys(first));
+            assertEquals(List.of(key(3), key(1)), keys(find(fromMemory, first.reached(), 10)));
+        }
+    }
+
     private void put(int key, long expiry) {
         append(Transaction.of(new Put(key(key), new byte[1], null, expiry, Condition.NONE, false)));
     }
