@@ -23,7 +23,7 @@ public interface Machine {
 
     /** Does something later, on another thread. */
     default void after(long millis, Runnable step) {
-        CompletableFuture.delayedExecutor(millis, TimeUnit.MILLISECONDS).execute(step);
+        Later.run(millis, step);
     }
 
     /** Completes an answer with something else if it is not there in time. */

@@ -8,7 +8,10 @@ import org.jspecify.annotations.Nullable;
 /** Tries a request again while nothing was done for it. Whatever may have been done is for the caller to judge. */
 final class Retry {
 
-    private static final int PAUSE_MILLIS = 20;
+    /**
+     * Each further pause is a millisecond longer: most waits are short, and thousands of requests may share a long one.
+     */
+    private static final int FIRST_PAUSE_MILLIS = 20;
 
     private Retry() {}
 
@@ -21,7 +24,7 @@ final class Retry {
     static <T> CompletableFuture<T> until(
             Deadline deadline, Supplier<CompletableFuture<@Nullable T>> attempt, Supplier<ServiceException> otherwise) {
         CompletableFuture<T> done = new CompletableFuture<>();
-        attempt(deadline, attempt, otherwise, done);
+        attempt(deadline, attempt, otherwise, done, FIRST_PAUSE_MILLIS);
         return done;
     }
 
@@ -29,7 +32,8 @@ final class Retry {
             Deadline deadline,
             Supplier<CompletableFuture<@Nullable T>> attempt,
             Supplier<ServiceException> otherwise,
-            CompletableFuture<T> done) {
+            CompletableFuture<T> done,
+            int pauseMillis) {
         CompletableFuture<@Nullable T> tried;
         try {
             tried = attempt.get();
@@ -44,11 +48,11 @@ final class Retry {
             } else if (deadline.isOver()) {
                 done.completeExceptionally(otherwise.get());
             } else {
-                deadline.machine().after(PAUSE_MILLIS, () -> {
+                deadline.machine().after(pauseMillis, () -> {
                     if (deadline.isOver()) { // The process may have stood still for any time.
                         done.completeExceptionally(otherwise.get());
                     } else {
-                        attempt(deadline, attempt, otherwise, done);
+                        attempt(deadline, attempt, otherwise, done, pauseMillis + 1);
                     }
                 });
             }

@@ -61,7 +61,9 @@ public final class Network implements AutoCloseable {
     private static final int WORKERS = 4;
     private static final int CONNECT_MILLIS = 1_000;
     private static final int HANDSHAKE_MILLIS = 3_000;
-    private static final int TICK_MILLIS = 10;
+
+    /** So much later a call may time out. The timer wakes up this often on an idle node, too. */
+    private static final int TICK_MILLIS = 50;
 
     /** So long no detour is tried after one in vain: all requests that wait for a lost leader would take it at once. */
     private static final long DETOUR_PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(200);
