@@ -287,7 +287,7 @@ public final class ReplicaChanges {
                     continue;
                 }
                 if (found.size() >= wanted.limit && change.place() > last) {
-                    return found(wanted, found, last, last, state);
+                    return found(wanted, found, last, until, state);
                 }
                 last = change.place();
                 if (change.key().startsWith(wanted.prefix)) {
@@ -314,12 +314,12 @@ public final class ReplicaChanges {
             if (sequence < 0) {
                 return Found.UNKNOWN;
             }
-            reader = new StoredChanges(store, wanted.prefix, wanted.after, sequence);
+            reader = new StoredChanges(store, replica.slots(), wanted.prefix, wanted.after, sequence);
         }
         ReplicaState state = replica.state(); // before the force: so all up to there is found
         store.sync();
         List<KeyChange> changes = new ArrayList<>();
-        reader.next(wanted.limit, state.version(), state.time(), changes);
+        reader.next(wanted.limit, state.version(), replica::time, changes);
         if (sequence(store, wanted.after) < 0) { // what was noted behind it may have expired meanwhile
             return Found.UNKNOWN;
         }

@@ -7,10 +7,12 @@ import io.stave.replica.feed.KeyChange;
 import io.stave.replica.feed.Watchers;
 import io.stave.replica.form.StoredForm;
 import io.stave.service.Key;
+import io.stave.service.Slots;
 import io.stave.service.Value;
 import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.List;
+import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -20,6 +22,7 @@ import org.jspecify.annotations.Nullable;
 final class StoredChanges {
 
     private final Stave store;
+    private final Slots slots;
     private final Changes.Cursor puts;
     private final Changes.Cursor notes;
 
@@ -39,11 +42,14 @@ final class StoredChanges {
     /**
      * Begins behind a version of the log.
      *
+     * @param slots of the replica. A new shard also has what the one it came from wrote next, under versions of that
+     *     one
      * @param prefix what the keys begin with in the store
      * @param sequence of the store, behind which everything newer is
      */
-    StoredChanges(Stave store, byte[] prefix, long version, long sequence) {
+    StoredChanges(Stave store, Slots slots, byte[] prefix, long version, long sequence) {
         this.store = store;
+        this.slots = slots;
         this.puts = store.changes(prefix).putsOnly().after(sequence);
         this.notes = store.changes(Key.lastWrites(prefix)).putsOnly().after(sequence);
         this.reached = version;
@@ -62,9 +68,9 @@ final class StoredChanges {
      * Reads some changes, and more than {@code limit} only if they have one version.
      *
      * @param applied everything up to this version of the log is in the store, and forced
-     * @param now by the time of the log
+     * @param now tells the time of the log, which goes on meanwhile
      */
-    void next(int limit, long applied, long now, List<KeyChange> into) {
+    void next(int limit, long applied, LongSupplier now, List<KeyChange> into) {
         long last = reached;
         long bytes = 0;
         while (true) {
@@ -77,7 +83,8 @@ final class StoredChanges {
                 reached = Math.max(reached, applied);
                 return;
             }
-            if (found.from > now) { // Not sooner than at its turn: until then a merge may have dropped the value.
+            // Not sooner than at its turn: until then a merge may have dropped the value.
+            if (found.from > now.getAsLong()) {
                 note = null;
                 continue;
             }
@@ -100,7 +107,7 @@ final class StoredChanges {
         for (Change change = puts.next(Duration.ZERO); change != null; change = puts.next(Duration.ZERO)) {
             Key key = Key.ofStored(change.key());
             byte[] stored = change.value();
-            if (stored != null && !key.isOfService()) { // without a value there is a newer one
+            if (stored != null && !key.isOfService() && slots.has(key)) { // without a value there is a newer one
                 Value value = StoredForm.decode(ByteBuffer.wrap(stored), change.version());
                 if (value.version() > reached) {
                     return new Found(
@@ -116,7 +123,7 @@ final class StoredChanges {
     private @Nullable Found nextNote() {
         for (Change change = notes.next(Duration.ZERO); change != null; change = notes.next(Duration.ZERO)) {
             byte[] stored = change.value();
-            if (stored != null) {
+            if (stored != null && slots.has(Key.ofStored(change.key()).subject())) {
                 Value value = StoredForm.decode(ByteBuffer.wrap(stored), change.version());
                 long from = value.bytes().length == 0
                         ? 0

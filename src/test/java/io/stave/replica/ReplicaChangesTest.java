@@ -1,6 +1,7 @@
 package io.stave.replica;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.stave.Options;
@@ -156,6 +157,35 @@ class ReplicaChangesTest {
             Found first = find(fromDisk, 2, 1);
             assertEquals(List.of(key(2)), keys(first));
             assertEquals(List.of(key(3), key(1)), keys(find(fromMemory, first.reached(), 10)));
+        }
+    }
+
+    /** The data is copied some time after the division, with what the shard that stays has written since. */
+    @Test
+    void aNewShardShowsItsChangesThoughItsDataHasLaterOnesOfTheOther() {
+        Random random = new Random(1);
+        Slots given = new Slots(0, Slots.of(key(1)) + 1);
+        assertFalse(given.has(key(2)));
+        append(ReplicaChanges.mark());
+        append(Transaction.of(new Command.Divide(2, given, List.of("a"))));
+        for (int i = 0; i < 5; i++) {
+            put(2, Value.NEVER);
+            append(Transaction.of(new Delete(key(2))));
+        }
+        Path made = next();
+        try (Replica parent = open(next())) {
+            catchUp(parent, log.size(), random);
+            var unused = parent.checkpoint(made);
+            ReplicaState.inherit(made, parent.offspring().get(0));
+        }
+        log.subList(2, log.size()).clear();
+        put(1, Value.NEVER);
+        try (Replica child = open(made)) {
+            catchUp(child, 3, random);
+            Found found = child.changes()
+                    .find(new Wanted(given, ALL, 2, 10, 0), Runnable::run)
+                    .join();
+            assertEquals(List.of(key(1)), keys(found));
         }
     }
 
