@@ -142,7 +142,8 @@ public final class StoreCloser {
      */
     private void closeCleanly() {
         try {
-            KeydirFile file = new KeydirFile(components.directory, components.keydir, components.segments.list());
+            KeydirFile file = new KeydirFile(
+                    components.directory, components.keydir, components.segments.list(), System::nanoTime);
             components.manifestEditor.closeCleanly(
                     components.writeQueue.lastSequence(),
                     generation -> file.leave(

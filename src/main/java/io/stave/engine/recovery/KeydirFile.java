@@ -16,14 +16,16 @@ import io.stave.segment.Segment;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.List;
+import java.util.concurrent.TimeUnit;
+import java.util.function.LongSupplier;
 import java.util.zip.CRC32C;
 
 /**
  * Writes the keydir to the file KEYDIR at a clean close, so that the next open need not read the hints. Like a hint it
  * is advice: if it is missing or wrong, the hints are read.
  *
- * <p>The file is forced before the last MANIFEST records its checksum, and no other MANIFEST does. So a file that is
- * left of a crash, or is older than the store, is ignored.
+ * <p>Only the last MANIFEST records its checksum. So a file that is left of a crash, or is older than the store, is
+ * ignored; and so is one of which a power cut has taken a part, for an open verifies all of it.
  */
 public final class KeydirFile {
 
@@ -33,22 +35,30 @@ public final class KeydirFile {
     /** Parts are written and read in chunks of so many bytes; longer parts alone. */
     static final int CHUNK = 1 << 20;
 
+    /** A longer file is left to the system to write back: the close would wait seconds for the disk. */
+    static final long MOST_FORCED = 8 << 20;
+
+    /** After so long a close does without the file. Docker kills what has not stopped after ten seconds. */
+    static final long PATIENCE_NANOS = TimeUnit.SECONDS.toNanos(5);
+
     private final StoreDirectory directory;
+    private final LongSupplier nanos;
     private final StoreLog log;
     private final KeydirImage keydir;
     private final KeydirIndex index;
 
-    /** For a keydir and segments that nobody changes any more. */
-    public KeydirFile(StoreDirectory directory, Keydir keydir, List<Segment> segments) {
+    /** For a keydir and segments that nobody changes any more; {@code nanos} is a monotonic clock. */
+    public KeydirFile(StoreDirectory directory, Keydir keydir, List<Segment> segments, LongSupplier nanos) {
         this.directory = directory;
+        this.nanos = nanos;
         this.log = new StoreLog(directory.path());
         this.keydir = keydir;
         this.index = KeydirIndex.of(keydir, segments);
     }
 
     /**
-     * Writes and forces the file, in place of an older one, if there is space for it. Its name is forced with that of
-     * the MANIFEST.
+     * Writes the file, in place of an older one, if there is space and time for it. Its name is forced with that of the
+     * MANIFEST.
      *
      * @param generation of the MANIFEST that will record it
      * @return the checksum for that MANIFEST; {@link Manifest#NO_KEYDIR} if the file could not be written, which does
@@ -66,7 +76,7 @@ public final class KeydirFile {
             // The InternalError comes from a part of the keydir that still lies in the file of the last close.
             log.warn(
                     "closed without " + NAME + ": " + e.getMessage()
-                            + ". Nothing is lost, but the next open has to read the hints; see to the disk.",
+                            + ". Nothing is lost, but the next open has to read the hints.",
                     e);
             removeRest();
             return Manifest.NO_KEYDIR;
@@ -88,7 +98,9 @@ public final class KeydirFile {
             writeParts(file);
             ByteBuffer encoded = index.encode(storeId, generation);
             file.write(encoded.duplicate(), 0);
-            file.force();
+            if (index.fileLength() <= MOST_FORCED) {
+                file.force();
+            }
             return KeydirIndex.checksum(encoded);
         }
     }
@@ -97,7 +109,12 @@ public final class KeydirFile {
     private void writeParts(WritableFile file) throws IOException {
         ByteBuffer chunk = ByteBuffer.allocate((int) Math.min(CHUNK, index.fileLength() - index.header()));
         long position = index.header();
+        long began = nanos.getAsLong();
         for (int i = 0; i < index.parts(); i++) {
+            if (nanos.getAsLong() - began > PATIENCE_NANOS && index.fileLength() > MOST_FORCED) {
+                throw new IOException("only " + position + " of its " + index.fileLength() + " bytes were written in "
+                        + TimeUnit.NANOSECONDS.toSeconds(PATIENCE_NANOS) + " s");
+            }
             ByteBuffer part = keydir.bytes(i);
             CRC32C crc = new CRC32C();
             while (part.hasRemaining()) {

@@ -51,6 +51,7 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import java.util.Random;
+import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -373,6 +374,50 @@ class KeydirFileTest {
         return ByteBuffer.allocate(Integer.BYTES).putInt(i).array();
     }
 
+    /** One that is too long to be forced. */
+    private static CompactKeydir large(KeydirMemory memory) {
+        CompactKeydir keydir = new CompactKeydir(memory);
+        Random random = new Random(6);
+        Location previous = new Location();
+        for (int i = 0; keydir.bytes() <= KeydirFile.MOST_FORCED; ) {
+            for (int end = i + 10_000; i < end; i++) {
+                keydir.put(random.nextLong(), i, 7, i, 100, 0, previous);
+            }
+        }
+        return keydir;
+    }
+
+    @Test
+    void aLongOneIsNotWaitedForAndIsRefusedIfAPowerCutHasTakenIt() throws IOException {
+        SimulatedDirectory directory = new SimulatedDirectory();
+        StoreId id = new StoreId(3, 4);
+        CompactKeydir keydir = large(new KeydirMemory(directory, Runnable::run));
+        int checksum = new KeydirFile(directory, keydir, List.of(), () -> 0).write(id, 9);
+        directory.forceNames();
+        Manifest manifest = new Manifest(id, new StoreSecret(1, 2), 9, 1, 1, checksum, List.of(), List.of());
+        for (boolean isKept : List.of(true, false)) {
+            SimulatedDirectory left = directory.afterCrash(isKept ? CrashState.everything() : CrashState.syncedOnly());
+            KeydirFileReader<CompactKeydir> reader = new KeydirFileReader<>(
+                    left,
+                    manifest,
+                    new CompactMaker(new KeydirMemory(left, Runnable::run)),
+                    new ProgressMeter(RecoveryProgress.NONE),
+                    1);
+            assertEquals(isKept, reader.read() != null, reader::rejected);
+        }
+    }
+
+    @Test
+    void aLongOneIsGivenUpWhenItTakesTooLong() {
+        SimulatedDirectory directory = new SimulatedDirectory();
+        CompactKeydir keydir = large(new KeydirMemory(directory, Runnable::run));
+        AtomicLong now = new AtomicLong();
+        KeydirFile file =
+                new KeydirFile(directory, keydir, List.of(), () -> now.addAndGet(KeydirFile.PATIENCE_NANOS / 100));
+        IOException late = assertThrows(IOException.class, () -> file.write(new StoreId(3, 4), 9));
+        assertTrue(late.getMessage().endsWith("bytes were written in 5 s"), late.getMessage());
+    }
+
     /** Tables longer than what is read at a time, neighbours of short ones and of none. */
     @Test
     void longAndShortTablesComeBackAsTheyWere() throws IOException {
@@ -391,7 +436,7 @@ class KeydirFileTest {
                 keydir.put(high, i, 7, i, 100, 0, previous);
             }
         }
-        int checksum = new KeydirFile(directory, keydir, List.of()).write(id, 9);
+        int checksum = new KeydirFile(directory, keydir, List.of(), System::nanoTime).write(id, 9);
         Manifest manifest = new Manifest(id, new StoreSecret(1, 2), 9, 1, 1, checksum, List.of(), List.of());
         for (int threads = 1; threads <= 2; threads++) {
             KeydirMemory others = new KeydirMemory(directory, Runnable::run);
