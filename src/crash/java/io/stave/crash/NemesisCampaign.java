@@ -64,7 +64,10 @@ class NemesisCampaign {
         long end = System.nanoTime() + TimeUnit.MINUTES.toNanos(MINUTES_TO_SHORTEN);
         Schedule shortest = found;
         for (int length = found.entries().size() / 2; length > 0; length /= 2) {
-            for (int from = 0; from + length <= shortest.entries().size() && System.nanoTime() < end; ) {
+            for (int from = 0;
+                    from + length <= shortest.entries().size()
+                            && length < shortest.entries().size()
+                            && System.nanoTime() < end; ) {
                 Schedule part = shortest.without(from, from + length);
                 if (play(part.toString()).isEmpty()) {
                     from += length;

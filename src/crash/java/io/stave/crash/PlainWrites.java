@@ -70,6 +70,9 @@ final class PlainWrites {
     private final AtomicLong handedOff = new AtomicLong();
     private final AtomicLong listed = new AtomicLong();
 
+    /** How often a node has lost its disk. */
+    private volatile long losses;
+
     /** The last key at the last {@link #turn}. */
     private String checked = "";
 
@@ -83,6 +86,7 @@ final class PlainWrites {
                 return !put.isRefused();
             }
         }
+        long lossesBefore = losses;
         Answer answer = web.call(Request.http(deletes ? "DELETE" : "PUT", key, deletes ? "" : "value", ONE));
         fates.put(key, fate(answer, deletes));
         if (answer.isHandedOff()) {
@@ -92,13 +96,13 @@ final class PlainWrites {
                 throw new AssertionError("the node that has taken a write of " + key + " does not show it");
             }
             if (!deletes && handedOff.get() % 2 == 0) {
-                overtake(key, elsewhere);
+                overtake(key, elsewhere, lossesBefore);
             }
         }
         return !answer.isRefused();
     }
 
-    private void overtake(String key, Elsewhere elsewhere) throws IOException {
+    private void overtake(String key, Elsewhere elsewhere, long lossesBefore) throws IOException {
         LockSupport.parkNanos(LATER_NANOS);
         // Only a key that is still absent shows that the earlier write has not got through, by a copy of it perhaps.
         boolean isFirst = handedOff.get() % 4 == 0
@@ -110,7 +114,9 @@ final class PlainWrites {
         } else {
             Answer unused = elsewhere.insist(Request.http("PUT", key, LATER));
         }
-        overtaken.put(key, isFirst);
+        synchronized (this) {
+            overtaken.put(key, isFirst && losses == lossesBefore); // else it may have gone with a disk
+        }
     }
 
     static Fate fate(Answer answer, boolean deletes) {
@@ -176,7 +182,8 @@ final class PlainWrites {
     }
 
     /** A node loses its disk, and with it what it has taken alone. */
-    void loseHandedOff() {
+    synchronized void loseHandedOff() {
+        losses++;
         fates.replaceAll((key, fate) -> fate.mayWait() ? Fate.UNKNOWN : fate);
         overtaken.clear();
     }

@@ -296,6 +296,9 @@ final class TestCluster implements AutoCloseable {
 
     /** Has a node run from now on, and clients speak to it. */
     void add(int node) {
+        if (members.stream().noneMatch(this::isOld)) {
+            nodes.get(node).classPath = nodes.get(members.first()).classPath; // An earlier release may not join now.
+        }
         members.add(node);
         clients.nodes(members);
     }
@@ -704,7 +707,7 @@ final class TestCluster implements AutoCloseable {
         }
         List<String> all = new ArrayList<>(options);
         all.add("-Dstave.crash.switches=" + node.switches());
-        node.process = Jvm.start(network.enter(which), node.classPath, Main.class.getName(), all, arguments);
+        node.started(Jvm.start(network.enter(which), node.classPath, Main.class.getName(), all, arguments));
     }
 
     /** What a node needs to join, from any other that runs. */

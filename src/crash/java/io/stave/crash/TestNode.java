@@ -81,6 +81,11 @@ final class TestNode {
         }
     }
 
+    void started(Jvm next) {
+        paused = false; // The last one may have been killed while it was.
+        process = next;
+    }
+
     /** Whether there is a process, which may be paused. */
     boolean isAlive() {
         return process != null && process.isAlive();
