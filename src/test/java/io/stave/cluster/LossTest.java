@@ -1,5 +1,6 @@
 package io.stave.cluster;
 
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static java.nio.charset.StandardCharsets.US_ASCII;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
@@ -31,11 +32,17 @@ import io.stave.service.ShardInfo;
 import io.stave.service.Transaction;
 import java.io.IOException;
 import java.io.UncheckedIOException;
+import java.nio.ByteBuffer;
+import java.nio.channels.FileChannel;
+import java.nio.file.DirectoryStream;
+import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -188,6 +195,48 @@ class LossTest extends TestNodes {
             Transaction put = Transaction.of(new Put(key("k" + i), new byte[1]));
             until(() -> succeeds(() -> nodes.get(0).execute(put, Consistency.QUORUM)));
         }
+    }
+
+    /** The same, if the disk has changed that entry. */
+    @Test
+    @Tag("long")
+    void aLeaderGoesOnWhoseLastEntryIsDamaged() throws Exception {
+        beginAnew();
+        grow(2);
+        until(() -> leader().member().voters().size() == 2);
+        ReplicatedStore leader = leader();
+        Path root = leader.shards().home().context().root();
+        String value = "what a disk is going to change";
+        nodes.remove(leader); // If it hangs, closing it would hang the build.
+        long unused = once(leader, new Put(key("k"), value.getBytes(US_ASCII)));
+        assertEquals(2, leader.replicas(2, 60_000).join());
+        damage(root.resolve("log"), value);
+        long index = leader.member().firstEntry() + leader.member().logEntries() - 1;
+        // Unless another entry has come behind it, or another node leads by now.
+        until(() -> !leader.shards().home().supervisor().damage().isEmpty()
+                || leader.member().applied() > index
+                || !leader.member().leads());
+        CompletableFuture.runAsync(() -> {
+                    try (leader) {
+                        assertEquals(1, once(leader, new Add(key("counter"), 1)));
+                    }
+                })
+                .get(1, TimeUnit.MINUTES);
+    }
+
+    private static void damage(Path store, String value) throws IOException {
+        try (DirectoryStream<Path> segments = Files.newDirectoryStream(store, "*.seg")) {
+            for (Path segment : segments) {
+                int place = Files.readString(segment, ISO_8859_1).lastIndexOf(value);
+                if (place >= 0) {
+                    try (FileChannel file = FileChannel.open(segment, StandardOpenOption.WRITE)) {
+                        assertEquals(1, file.write(ByteBuffer.wrap(new byte[] {'#'}), place));
+                        return;
+                    }
+                }
+            }
+        }
+        throw new AssertionError("no segment has it");
     }
 
     private static boolean succeeds(Supplier<CompletableFuture<?>> request) {

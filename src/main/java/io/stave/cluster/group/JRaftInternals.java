@@ -28,6 +28,15 @@ final class JRaftInternals {
     }
 
     /**
+     * Whether the engine reads an entry of the log only for its term, as a leader does for each heartbeat. If that
+     * fails, it keeps a lock for ever, and cannot even be stopped.
+     */
+    static boolean asksForTerm() {
+        return StackWalker.getInstance().walk(frames -> frames.limit(3)
+                .anyMatch(frame -> frame.getMethodName().equals("getTermFromLogStorage")));
+    }
+
+    /**
      * Has a node go on to a term, if that is higher than its own, and await or elect a leader again: by a request from
      * a candidate without entries, for whom nobody votes, so that only its term counts.
      *

@@ -25,7 +25,10 @@ import java.lang.System.Logger.Level;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Map;
 import java.util.TreeSet;
+import java.util.concurrent.ConcurrentNavigableMap;
+import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
@@ -69,6 +72,9 @@ public final class RaftLog implements LogStorage {
 
     /** The last entry that a snapshot has taken the place of, if there is none behind it. */
     private volatile LogId cut = new LogId();
+
+    /** From which index on the entries that were appended since the start have which term. */
+    private final ConcurrentNavigableMap<Long, Long> terms = new ConcurrentSkipListMap<>();
 
     // Guarded by this.
     private @Nullable ReadOnlyStave closedStore;
@@ -210,7 +216,21 @@ public final class RaftLog implements LogStorage {
             byte[] encoded = read(key(index));
             return encoded == null ? null : known.decode(encoded);
         } catch (StaveException e) {
-            throw new LogEntryCorruptedException("entry " + index + " cannot be read: " + e.getMessage(), e);
+            Map.Entry<Long, Long> term = terms.floorEntry(index);
+            if (term == null || !JRaftInternals.asksForTerm()) {
+                throw new LogEntryCorruptedException("entry " + index + " cannot be read: " + e.getMessage(), e);
+            }
+            LogEntry empty = new LogEntry(EntryType.ENTRY_TYPE_UNKNOWN);
+            empty.setId(new LogId(index, term.getValue()));
+            return empty;
+        }
+    }
+
+    private void noteTerm(long index, long term) {
+        terms.tailMap(index).clear(); // of entries that a leader has replaced
+        Map.Entry<Long, Long> before = terms.lastEntry();
+        if (before == null || before.getValue() != term) {
+            terms.put(index, term);
         }
     }
 
@@ -264,6 +284,7 @@ public final class RaftLog implements LogStorage {
                     commit(batch, first, next - 1);
                     batch = new Batch();
                 }
+                noteTerm(next, entry.getId().getTerm());
                 batch.put(key(next), encoded);
                 if (entry.getType() == EntryType.ENTRY_TYPE_CONFIGURATION) {
                     changes.add(next);
