@@ -255,7 +255,8 @@ final class Usage {
 
     /**
      * Counts all again if that may show that something has expired: every ten minutes, and soon after a refusal, for a
-     * cache would else be full of it. Takes no more than a tenth of the time. To be called once a second.
+     * cache would else be full of it; also after a division. Takes no more than a tenth of the time. To be called once
+     * a second.
      */
     void recount(Stave store, Slots slots) {
         if (!isLimited() || !counting.compareAndSet(false, true)) {
@@ -264,7 +265,8 @@ final class Usage {
         try {
             long began = System.nanoTime();
             forgetLost(began);
-            if (began - next >= 0 && (hasRefused() || began - counted > LONGEST_BETWEEN_COUNTS)) {
+            if (began - next >= 0
+                    && (hasRefused() || share != share(slots) || began - counted > LONGEST_BETWEEN_COUNTS)) {
                 count(store, slots);
                 counted = System.nanoTime();
                 next = counted + 9 * (counted - began);
@@ -274,9 +276,13 @@ final class Usage {
         }
     }
 
+    private static double share(Slots slots) {
+        return (double) slots.count() / Slots.COUNT;
+    }
+
     /** Counts all in these slots from the beginning, while writes go on. They have their part of the limits. */
     void count(Stave store, Slots slots) {
-        share = (double) slots.count() / Slots.COUNT;
+        share = share(slots);
         List<Long> before;
         Snapshot snapshot;
         synchronized (this) {

@@ -12,6 +12,7 @@ import com.google.protobuf.Struct;
 import io.stave.cluster.control.Recovery;
 import io.stave.cluster.group.Comparison.Result;
 import io.stave.cluster.route.ShardState;
+import io.stave.cluster.route.Shards;
 import io.stave.cluster.wire.Control;
 import io.stave.cluster.wire.Fields;
 import io.stave.cluster.wire.Link;
@@ -22,6 +23,7 @@ import io.stave.service.Command.SetExpiry;
 import io.stave.service.Condition;
 import io.stave.service.KeyValueService.Consistency;
 import io.stave.service.Result.Status;
+import io.stave.service.Slots;
 import io.stave.service.Transaction;
 import io.stave.service.Transaction.Outcome;
 import io.stave.service.Value;
@@ -68,7 +70,7 @@ class SingleNodeTest extends TestNodes {
     private static List<ShardState> led(long logTime) {
         PeerId leader = new PeerId("10.0.0.2", 7380);
         return List.of(new ShardState(
-                9, leader, true, 1, List.of(), List.of(), new LogId(), logTime, 0, 0, "", false, new Result(0, "")));
+                9, leader, true, 1, List.of(), List.of(), new LogId(), logTime, 0, 0, 0, "", false, new Result(0, "")));
     }
 
     /** Or a write that this node has taken alone would count as older than all others, and be refused. */
@@ -79,6 +81,35 @@ class SingleNodeTest extends TestNodes {
         assertEquals(0, nodes.get(0).shards().logTime(9));
         nodes.get(0).shards().replicas(Map.of(node, led(5_000)));
         assertEquals(5_000 - Link.LEEWAY_MILLIS, nodes.get(0).shards().logTime(9));
+    }
+
+    /** Or a write that this node takes alone would overwrite what the new shard has under lower versions. */
+    @Test
+    void whatAShardWritesAfterADivisionCountsOnlyWhenThisNodeKnowsOfThat() throws Exception {
+        beginAnew();
+        divide(1);
+        Shards shards = nodes.get(0).shards();
+        long known = shards.version(2);
+        PeerId leader = new PeerId("10.0.0.2", 7380);
+        for (int slots : List.of(Slots.COUNT / 2, Slots.COUNT)) {
+            ShardState said = new ShardState(
+                    2,
+                    leader,
+                    true,
+                    1,
+                    List.of(),
+                    List.of(),
+                    new LogId(),
+                    1,
+                    known + 9_000,
+                    slots,
+                    0,
+                    "",
+                    false,
+                    new Result(0, ""));
+            shards.replicas(Map.of(leader.getEndpoint(), List.of(said)));
+            assertEquals(slots == Slots.COUNT, shards.version(2) >= known + 9_000);
+        }
     }
 
     private static final long HOUR = TimeUnit.HOURS.toMillis(1);

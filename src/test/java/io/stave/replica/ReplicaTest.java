@@ -335,6 +335,27 @@ class ReplicaTest {
     }
 
     @Test
+    void aShardThatWasDividedHasLessOfAQuota() {
+        try (Replica replica = new Replica(
+                directory.resolve("one"),
+                unused -> new CompletableFuture<>(),
+                Runnable::run,
+                StoreListener.NONE,
+                Map.of(Namespace.DEFAULT, 100L))) {
+            Transaction put = Transaction.of(new Put(KEY, new byte[70]));
+            int half = Slots.COUNT / 2;
+            apply(
+                    replica,
+                    1,
+                    1,
+                    new Divide(
+                            2, Slots.of(KEY) < half ? new Slots(half, Slots.COUNT) : new Slots(0, half), List.of("a")));
+            replica.recount();
+            assertEquals(Reason.QUOTA_EXCEEDED, replica.refusal(put).reason());
+        }
+    }
+
+    @Test
     void aRefusalIsAnAnswerAndDamageIsNone() {
         try (Replica replica = open("one")) {
             Idempotency first = new Idempotency(Namespace.DEFAULT, new byte[1], new byte[32]);

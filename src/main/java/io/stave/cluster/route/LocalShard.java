@@ -418,11 +418,18 @@ public final class LocalShard implements Shard, KeyWatch.Watched, AutoCloseable 
     /** Has the log say how far its time is behind that of most nodes, if this one leads and it says something else. */
     private void agreeOnTimeOfDay() {
         ClusterClock clock = context.node().clock();
-        long behind = clock.millis() - context.clock().millis();
-        if (leads() && clock.isKnown() && Math.abs(behind - replica().state().behind()) > MOST_WRONG_MILLIS) {
-            byte[] record = ByteBuffer.allocate(Long.BYTES).putLong(behind).array();
+        if (leads() && clock.isKnown() && !isRight(replica().state().behind())) {
+            byte[] record = ByteBuffer.allocate(Long.BYTES).putLong(behind()).array();
             var unused = toLeader.execute(Transaction.of(new Command.Put(ReplicaState.BEHIND, record)));
         }
+    }
+
+    private long behind() {
+        return context.node().clock().millis() - context.clock().millis();
+    }
+
+    private boolean isRight(long behind) {
+        return Math.abs(behind() - behind) <= MOST_WRONG_MILLIS;
     }
 
     /** Has keys follow the time of day, if this node leads and has not done that since it was corrected. */
@@ -432,6 +439,9 @@ public final class LocalShard implements Shard, KeyWatch.Watched, AutoCloseable 
         if (!member.leads()) {
             followed = null;
             return;
+        }
+        if (!isRight(behind)) {
+            return; // A new shard has not noted it yet: keys would go by a wrong time, and might be deleted.
         }
         if (followed == null || followed != behind) {
             followed = behind;

@@ -21,6 +21,7 @@ import java.util.List;
  * @param last entry that it has, applied or not; unknown while somebody leads
  * @param logTime what time it is in the group's log; 0 if this one does not lead
  * @param applied the index of the last entry of the log that is in its data
+ * @param slots how many it had then, or later; 0 if its release does not say it
  * @param bytes what its data takes on the disk
  * @param problem what keeps it from its work; empty if nothing does
  * @param stopped whether its data is not to be trusted, so that it has to be replaced
@@ -36,6 +37,7 @@ public record ShardState(
         LogId last,
         long logTime,
         long applied,
+        int slots,
         long bytes,
         String problem,
         boolean stopped,
@@ -55,6 +57,7 @@ public record ShardState(
                 "last", member.leader() == null ? lastEntry(member) : Fields.of(),
                 "logTime", leads ? shard.context().clock().millis() : 0,
                 "applied", member.applied(),
+                "slots", member.replica().slots().count(),
                 "bytes", shard.bytes(),
                 "problem", problem(shard),
                 "stopped", shard.supervisor().isStopped(),
@@ -99,6 +102,7 @@ public record ShardState(
                         last(one),
                         Fields.number(one, "logTime"),
                         Fields.number(one, "applied"),
+                        (int) Fields.number(one, "slots"),
                         Fields.number(one, "bytes"),
                         Fields.text(one, "problem"),
                         Fields.isTrue(one, "stopped"),

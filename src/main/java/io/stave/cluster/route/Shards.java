@@ -169,12 +169,24 @@ public final class Shards implements ShardSource, AutoCloseable {
         said.values().stream()
                 .flatMap(List::stream)
                 .filter(replica -> replica.leads() && replica.logTime() != 0) // 0 if its release does not say it
+                .filter(leader -> !hasGivenSlots(leader))
                 .forEach(leader -> logs.heard(
                         leader.number(),
                         leader.logTime(),
                         node.epoch().get(),
                         leader.applied(),
                         node.handOffs().contact(leader.number()).isInDoubt()));
+    }
+
+    /**
+     * Whether a shard was divided of which this node's map does not say so yet. What it has written since says nothing
+     * of the keys that it gave away: their versions go on in another log.
+     */
+    private boolean hasGivenSlots(ShardState replica) {
+        Part part = map().part(replica.number());
+        return part != null
+                && replica.slots() != 0
+                && replica.slots() < part.slots().count();
     }
 
     /** Else the shard would count as led for ever, and nobody could have it go on without the nodes that are lost. */

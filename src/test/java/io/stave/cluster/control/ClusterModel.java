@@ -120,6 +120,7 @@ final class ClusterModel {
                 group == null || group.leader != null ? new LogId() : new LogId(replica.applied, 1),
                 0,
                 replica.applied,
+                0,
                 bytes,
                 "",
                 replica.stopped,

@@ -544,6 +544,7 @@ final class SimulatedNode {
                     isUnled ? new LogId(replica.last.index, replica.last.term) : new LogId(),
                     0,
                     replica.applied == null ? 0 : replica.applied.index,
+                    0,
                     simulation.checks.bytes(replica.group),
                     "",
                     replica.stopped,
