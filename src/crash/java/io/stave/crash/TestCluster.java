@@ -1,6 +1,5 @@
 package io.stave.crash;
 
-import io.stave.CorruptionException;
 import io.stave.StaveException;
 import io.stave.cluster.ClusterClient;
 import io.stave.cluster.Founding;
@@ -492,12 +491,6 @@ final class TestCluster implements AutoCloseable {
                     try (Replica replica = new Replica(data, transaction -> new CompletableFuture<>(), Runnable::run)) {
                         digests.computeIfAbsent(root.relativize(data), shard -> new ArrayList<>())
                                 .add(replica.digest());
-                    } catch (CorruptionException e) {
-                        // Data that was divided keeps what has moved on for a while, and nobody reads that.
-                        if (!nodes.get(i).hasRotted || !deeds.containsKey(Deed.DIVIDE)) {
-                            throw e;
-                        }
-                        System.out.println("Not compared, for it has rotted: " + data);
                     }
                 }
             }
@@ -617,6 +610,12 @@ final class TestCluster implements AutoCloseable {
         healAllBut(NOBODY);
         calm();
         awaitWhole(more);
+        if (spoilt != NOBODY && nodes.get(spoilt).hasRotted) {
+            // Old copies of a value have rotted too, and the node would meet them when another one is in trouble.
+            kill(spoilt);
+            wipe(spoilt);
+            awaitWhole(more);
+        }
         spoilt = NOBODY;
         wasHelped = false;
     }

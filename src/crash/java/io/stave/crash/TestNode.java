@@ -37,7 +37,7 @@ final class TestNode {
     /** How often it has lost what it had. */
     final AtomicInteger losses = new AtomicInteger();
 
-    /** Whether {@link #rot} has ever damaged its disk. */
+    /** Whether {@link #rot} has damaged what it has now. */
     volatile boolean hasRotted;
 
     volatile @Nullable Jvm process;
@@ -159,6 +159,7 @@ final class TestNode {
 
     /** Deletes all that it has; it does not run. */
     void wipe() throws IOException {
+        hasRotted = false;
         delete(data());
         delete(copied()); // It would be of a node that is no member any more.
     }

@@ -5,7 +5,6 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.stave.cluster.group.GroupContext;
 import io.stave.cluster.machine.Machine;
-import io.stave.cluster.route.ShardMap;
 import io.stave.cluster.route.ShardMap.Part;
 import io.stave.service.Command;
 import io.stave.service.Key;
@@ -258,11 +257,11 @@ public abstract class TestNodes {
     /** Waits until all nodes know of so many shards, and none is still being made. */
     static void awaitShards(List<ReplicatedStore> nodes, int count) {
         until(() -> nodes.stream().allMatch(node -> {
-            ShardMap map = node.shards().map();
-            List<Part> parts = map.shards();
-            return map.isDivided()
-                    && parts.size() == count
-                    && parts.stream().allMatch(part -> part.parent() == 0 && part.into() == 0);
+            List<Part> parts = node.shards().map().shards();
+            return parts.size() == count
+                    && parts.stream()
+                            .allMatch(part ->
+                                    part.number() != GroupContext.HOME && part.parent() == 0 && part.into() == 0);
         }));
     }
 }

@@ -366,7 +366,8 @@ public final class Member implements AutoCloseable {
     /** Ends the hurry, for a node leads. */
     public void rest() {
         int normal = MemberOptions.electionMillis(context);
-        if (node.getOptions().getElectionTimeoutMs() != normal && isLed()) {
+        // An engine that was never started, as on a node that is stopped for good, has no options.
+        if (node.getOptions() != null && node.getOptions().getElectionTimeoutMs() != normal && isLed()) {
             JRaftInternals.setElectionMillis(node, normal, MOST_DELAY_MILLIS);
         }
     }
