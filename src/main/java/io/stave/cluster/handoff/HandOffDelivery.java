@@ -50,6 +50,12 @@ public final class HandOffDelivery implements AutoCloseable {
 
     private static final int SENT_TOGETHER = 1_000;
 
+    /**
+     * For so long a write waits for a leader, and is then sent anew. Meanwhile the time of the log stands still, and
+     * what others write next would look older.
+     */
+    private static final int LEADER_MILLIS = 250;
+
     private static final long SETTLING_NANOS = TimeUnit.SECONDS.toNanos(2);
 
     /** What waits is looked through again after nine times as long as that took, or this. */
@@ -242,7 +248,8 @@ public final class HandOffDelivery implements AutoCloseable {
             if (contact.isLost() || contact.isInDoubt() || time == 0) {
                 isSettled &= !isOwn(item);
             } else {
-                sent.add(router.execute(times.inLog(item, time).transaction(), Consistency.QUORUM)
+                sent.add(router.executeWithin(
+                                LEADER_MILLIS, times.inLog(item, time).transaction())
                         .handle((outcome, failure) -> new Sent(item, outcome, failure)));
             }
         }

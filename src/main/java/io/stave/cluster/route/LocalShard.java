@@ -440,7 +440,7 @@ public final class LocalShard implements Shard, KeyWatch.Watched, AutoCloseable 
             followed = null;
             return;
         }
-        if (!isRight(behind)) {
+        if (behind == 0 && !isRight(behind)) {
             return; // A new shard has not noted it yet: keys would go by a wrong time, and might be deleted.
         }
         if (followed == null || followed != behind) {

@@ -65,11 +65,18 @@ public final class Router {
     }
 
     public CompletableFuture<Outcome> execute(Transaction transaction, Consistency consistency) {
-        return retryIfMoved(deadline -> {
-            ShardMap map = shards.map();
-            Shard shard = map.isDivided() ? shards.shard(map.of(Slots.of(transaction))) : shards.home();
-            return execute(shard, transaction, consistency, deadline);
-        });
+        return retryIfMoved(deadline -> execute(shardOf(transaction), transaction, consistency, deadline));
+    }
+
+    /** The same at {@code quorum}, for what is out of date if it has to wait for a leader longer than so long. */
+    public CompletableFuture<Outcome> executeWithin(long millis, Transaction transaction) {
+        return retryIfMoved(
+                deadline -> execute(shardOf(transaction), transaction, Consistency.QUORUM, deadline.within(millis)));
+    }
+
+    private Shard shardOf(Transaction transaction) {
+        ShardMap map = shards.map();
+        return map.isDivided() ? shards.shard(map.of(Slots.of(transaction))) : shards.home();
     }
 
     private static CompletableFuture<Outcome> execute(

@@ -115,9 +115,13 @@ final class ReadJudge {
                     || cluster.hasLostDisk(read.place, taken.begun)) {
                 continue;
             }
-            List<Applied> arrived = history.handedOff(taken);
-            if (!arrived.isEmpty()
-                    && arrived.get(0).group().log.committed(arrived.get(0).index()) <= read.ended) {
+            // A node keeps one write of a key: of two at the same time, either may take the place of the other.
+            if (clients.requests.stream()
+                    .filter(other -> other.isHandedOff()
+                            && other.place.equals(taken.place)
+                            && other.key().equals(taken.key())
+                            && other.ended >= taken.begun)
+                    .anyMatch(other -> hasArrived(other, read.ended))) {
                 continue;
             }
             boolean isNewer = found == null
@@ -128,6 +132,12 @@ final class ReadJudge {
                     : found.version() > taken.appliedBefore || !isBefore(found, taken);
             require(isNewer, "a node does not show what it has taken itself, " + taken, read);
         }
+    }
+
+    private boolean hasArrived(Request taken, long by) {
+        List<Applied> arrived = history.handedOff(taken);
+        return !arrived.isEmpty()
+                && arrived.get(0).group().log.committed(arrived.get(0).index()) <= by;
     }
 
     /** Whether a value was written before a request began. */
