@@ -68,7 +68,7 @@ final class Appender {
         }
         CompletableFuture<@Nullable Answer> known = timed == transaction
                 ? proposal.answer()
-                : proposal.answer().thenCompose(answer -> confirm(answer, stamp));
+                : proposal.answer().thenCompose(answer -> confirm(transaction, answer, stamp));
         return known.whenComplete((answer, failure) -> context.clock().end(stamp))
                 .thenApply(answer -> {
                     if (answer == null) {
@@ -90,18 +90,20 @@ final class Appender {
 
     /**
      * Has a late answer about something that expires wait until this node knows that it still leads: where another one
-     * does, time has gone on, and what was written may be gone.
+     * does, or a new shard has the keys, time has gone on, and what was written may be gone.
      */
-    private CompletableFuture<@Nullable Answer> confirm(@Nullable Answer answer, Stamp stamp) {
+    private CompletableFuture<@Nullable Answer> confirm(Transaction transaction, @Nullable Answer answer, Stamp stamp) {
         if (answer == null || answer.refusal() != null || !context.clock().isLate(stamp)) {
             return CompletableFuture.completedFuture(answer);
         }
-        return readIndex
-                .reached()
-                .handle((reached, failure) ->
-                        failure == null && raft.isLeader() && context.clock().isUnderWay(stamp)
-                                ? answer
-                                : Answer.refused(Proposal.unknown("another node leads by now")));
+        return readIndex.reached().handle((reached, failure) -> {
+            if (failure != null || !raft.isLeader() || !context.clock().isUnderWay(stamp)) {
+                return Answer.refused(Proposal.unknown("another node leads by now"));
+            }
+            return replica.slots().has(transaction)
+                    ? answer
+                    : Answer.refused(Proposal.unknown("another shard has these keys by now"));
+        });
     }
 
     /** Has the log remember which keys expire at a time of day. If that fails, they expire by the log's own time. */
