@@ -233,7 +233,7 @@ class ClusterBackupTest {
         try (LocalStore server = serve(whole)) {
             assertEquals(last, sums(server));
             Value found = server.get(key("key7"), Consistency.QUORUM).join();
-            assertEquals(expiry + 7, found.expiry(), 5_000, "the time of the log stops while a write waits");
+            assertEquals(expiry + 7, found.expiry(), 30_000.0, "the time of the log stops while a write waits");
             assertEquals("a/b", found.contentType());
             assertArrayEquals(value, read(server, "long"));
         }

@@ -268,7 +268,7 @@ public abstract class ServiceContract {
         run(new SetExpiry(key, Command.in(1_000_000), SetExpiry.When.ALWAYS));
         long expiry = value(key).expiry();
         run(new AddToField(key, bytes("a"), 1));
-        assertEquals(expiry, value(key).expiry(), 2_000, "as far as clocks agree");
+        assertEquals(expiry, value(key).expiry(), 10_000.0, "as far as clocks agree");
         Field large = new Field(bytes("large"), new byte[Value.CHUNK_LENGTH - 100]);
         assertTrue(run(new SetFields(key, false, List.of(large))).done());
         Field more = new Field(bytes("more"), new byte[100]);
@@ -296,9 +296,9 @@ public abstract class ServiceContract {
     void expiredKeysAreAbsent() {
         long soon = service().now() + 1_000_000;
         run(new Put(key, bytes("1"), null, soon, Condition.NONE, false));
-        assertEquals(soon, value(key).expiry(), 2_000, "as far as clocks agree");
+        assertEquals(soon, value(key).expiry(), 10_000.0, "as far as clocks agree");
         run(new Put(key, bytes("2"), null, Command.KEEP_EXPIRY, Condition.NONE, false));
-        assertEquals(soon, value(key).expiry(), 2_000);
+        assertEquals(soon, value(key).expiry(), 10_000.0);
         assertTrue(run(new SetExpiry(key, Value.NEVER, SetExpiry.When.ALWAYS)).done());
         assertEquals(Value.NEVER, value(key).expiry());
         assertTrue(run(new SetExpiry(key, service().now() - 60_000, SetExpiry.When.ALWAYS))

@@ -25,8 +25,8 @@ public final class IncomingValue implements Parser.LongWords {
     private final Runnable goOn;
     private @Nullable LongWrite current;
 
-    /** Whether there was no memory for it. */
-    private boolean refused;
+    /** Why it is not taken; null if it is, or if its command takes no long value. */
+    private @Nullable RuntimeException refusal;
 
     /**
      * Creates it.
@@ -49,9 +49,9 @@ public final class IncomingValue implements Parser.LongWords {
             client.check(Right.WRITE, client.namespace());
             Key key = before.key(1, client.namespace());
             current = LongWrite.begin(client.service().upload(key, client.consistency()), length, share, goOn);
-            refused = current == null;
+            refusal = current == null ? new ReplyException(Parser.NO_MEMORY) : null;
         } catch (AccessException | ServiceException e) {
-            // The command will say so.
+            refusal = e;
         }
     }
 
@@ -75,7 +75,7 @@ public final class IncomingValue implements Parser.LongWords {
 
     /** Gives up what no command has put. */
     void drop() {
-        refused = false;
+        refusal = null;
         if (current != null) {
             current.close();
             current = null;
@@ -93,7 +93,7 @@ public final class IncomingValue implements Parser.LongWords {
             Key unused = client.key(words, 1);
             LongWrite write = current;
             if (write == null) {
-                throw refused ? new ReplyException(Parser.NO_MEMORY) : Words.tooLong();
+                throw refusal != null ? refusal : Words.tooLong();
             }
             current = null;
             client.await(write.commit(expiry, condition).whenComplete((outcome, failure) -> write.close()), answer);

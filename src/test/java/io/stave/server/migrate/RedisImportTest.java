@@ -130,7 +130,7 @@ class RedisImportTest {
             assertEquals("", to.get(""));
             assertEquals(from.get("long"), to.get("long"));
             for (String expiring : List.of("middle", "soon", "late", "long")) {
-                assertEquals(from.expireTime(expiring), to.expireTime(expiring), 2 + seconds, expiring);
+                assertEquals(from.expireTime(expiring), to.expireTime(expiring), 2.0 + seconds, expiring);
             }
             Run deleting = run("--delete", redis(old), to(server));
             assertTrue(deleting.out.contains("deleted 1 key that"), deleting.out);

@@ -15,6 +15,7 @@ import io.stave.server.common.Access;
 import io.stave.server.common.Memory;
 import io.stave.service.Command.Put;
 import io.stave.service.Key;
+import io.stave.service.KeyValueService;
 import io.stave.service.KeyValueService.Consistency;
 import io.stave.service.Namespace;
 import io.stave.service.ServiceException;
@@ -117,6 +118,24 @@ class PressureTest {
             go.countDown();
             taken.forEach(one -> assertTrue(one.join().result().done()));
             assertTrue(store.execute(put, Consistency.QUORUM).join().result().done());
+        }
+    }
+
+    @Test
+    void aLongValueThatTheStoreDoesNotTakeIsNotCalledTooLong() throws IOException {
+        try (LocalStore store = ServiceOn.store(this::open)) {
+            KeyValueService stopped = (KeyValueService) Proxy.newProxyInstance(
+                    getClass().getClassLoader(), new Class<?>[] {KeyValueService.class}, (proxy, method, arguments) -> {
+                        if (method.getName().equals("upload")) {
+                            throw new ServiceException(Reason.UNAVAILABLE, "this node was stopped");
+                        }
+                        return method.invoke(store, arguments);
+                    });
+            int length = 2 << 20;
+            try (FrontEnds server = new FrontEnds(stopped, new Access(directory))) {
+                String set = "*3\r\n$3\r\nSET\r\n$1\r\nk\r\n$" + length + "\r\n" + "x".repeat(length);
+                assertEquals(List.of("-LOADING this node was stopped"), server.redis(set));
+            }
         }
     }
 
