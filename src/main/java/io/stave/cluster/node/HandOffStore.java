@@ -8,6 +8,7 @@ import io.stave.Range;
 import io.stave.Stave;
 import io.stave.StaveException;
 import io.stave.StaveReader;
+import io.stave.StoreFailedException;
 import io.stave.replica.form.TransactionForm;
 import io.stave.service.Command;
 import io.stave.service.HandOff;
@@ -314,7 +315,7 @@ public final class HandOffStore implements AutoCloseable {
                                     + "it reaches who leads; nothing was written");
                 }
                 long version = before == null ? Stave.NO_VERSION : before.version();
-                if (store().compareAndSet(place, version, value) != Stave.NO_VERSION) {
+                if (replace(place, version, value)) {
                     if (before != null) {
                         count(place, -1, before.value().length);
                     }
@@ -323,6 +324,18 @@ public final class HandOffStore implements AutoCloseable {
                 }
             }
         });
+    }
+
+    private boolean replace(byte[] place, long version, byte[] value) {
+        try {
+            return store().compareAndSet(place, version, value) != Stave.NO_VERSION;
+        } catch (StoreFailedException e) {
+            // The disk may have the record though its force has failed, and then it is sent on later.
+            throw new ServiceException(
+                    Reason.OUTCOME_UNKNOWN,
+                    "this node's disk has failed during this write, which may take effect or not: " + e.getMessage(),
+                    e);
+        }
     }
 
     /** {@return what waits for a key, or null} */
