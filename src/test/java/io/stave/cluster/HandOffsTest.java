@@ -206,6 +206,7 @@ class HandOffsTest extends TestNodes {
         until(() -> store(2).refusedCount() == 1 && store(2).waitingCount() == 0);
         assertNull(get(2, "k", Consistency.QUORUM));
         assertNull(get(2, "k", Consistency.ONE));
+        assertNull(get(0, "k", Consistency.QUORUM));
         try (ClusterClient client = new ClusterClient(directory.resolve("node0"))) {
             String node = nodes.get(2).member().self().getEndpoint().toString();
             Item late = client.handOffs(node).get(0);

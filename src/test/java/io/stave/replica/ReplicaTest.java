@@ -314,14 +314,18 @@ class ReplicaTest {
         return Transaction.of(new Command.AddChunk(KEY, id, number, new byte[Value.CHUNK_LENGTH]));
     }
 
-    @Test
-    void whatTheLogHasIsAppliedWhateverTheQuotas() {
-        try (Replica replica = new Replica(
+    private Replica withQuota(long bytes) {
+        return new Replica(
                 directory.resolve("one"),
                 unused -> new CompletableFuture<>(),
                 Runnable::run,
                 StoreListener.NONE,
-                Map.of(Namespace.DEFAULT, 100L))) {
+                Map.of(Namespace.DEFAULT, bytes));
+    }
+
+    @Test
+    void whatTheLogHasIsAppliedWhateverTheQuotas() {
+        try (Replica replica = withQuota(100)) {
             apply(replica, 1, 1, new Put(KEY, new byte[90], null, 5, Condition.NONE, false));
             assertTrue(apply(replica, 2, 1, more(1).commands().get(0))
                     .get()
@@ -336,12 +340,7 @@ class ReplicaTest {
 
     @Test
     void aShardThatWasDividedHasLessOfAQuota() {
-        try (Replica replica = new Replica(
-                directory.resolve("one"),
-                unused -> new CompletableFuture<>(),
-                Runnable::run,
-                StoreListener.NONE,
-                Map.of(Namespace.DEFAULT, 100L))) {
+        try (Replica replica = withQuota(100)) {
             Transaction put = Transaction.of(new Put(KEY, new byte[70]));
             int half = Slots.COUNT / 2;
             apply(
