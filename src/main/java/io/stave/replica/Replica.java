@@ -241,7 +241,7 @@ public final class Replica extends ReplicaReads implements AutoCloseable {
                         next.time(),
                         Slots.of(current.get(Slots.KEY)),
                         Value.number(current.get(RaiseVersions.KEY)),
-                        Value.number(current.get(ReplicaState.BEHIND)),
+                        Value.number(current.get(Times.BEHIND)),
                         Math.max(next.followed(), expiry(current, transaction)));
             }
             return Answer.of(outcome);

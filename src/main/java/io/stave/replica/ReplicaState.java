@@ -41,14 +41,8 @@ public record ReplicaState(long index, long time, Slots slots, long epoch, long 
     /** How far the log is applied: form (1), index of the last entry (8), its time (8). */
     static final Key APPLIED = Key.ofService(Key.SERVICE, "applied".getBytes(StandardCharsets.US_ASCII));
 
-    /** How far the time of the log is behind the time of day (8); not at all if there is no such record. */
-    public static final Key BEHIND = Key.ofServers("behind");
-
     private static final byte FORM = 1;
     private static final int APPLIED_LENGTH = 1 + 8 + 8;
-
-    /** So many versions a cluster may have given that are not here: since a backup, or on nodes that were lost. */
-    private static final long MOST_UNKNOWN = 1L << 40;
 
     static final ReplicaState NONE = new ReplicaState(0, 0, Slots.ALL, 0, 0, 0);
 
@@ -71,14 +65,14 @@ public record ReplicaState(long index, long time, Slots slots, long epoch, long 
                 fields.getLong(1 + Long.BYTES),
                 Slots.of(Round.read(store, Slots.KEY)),
                 Value.number(Round.read(store, RaiseVersions.KEY)),
-                Value.number(Round.read(store, BEHIND)),
+                Value.number(Round.read(store, Times.BEHIND)),
                 ReplicaChanges.markedUntil(store));
     }
 
     static boolean isChangedBy(Command command) {
         return command instanceof Command.Divide
                 || command instanceof RaiseVersions
-                || command.key().equals(BEHIND)
+                || command.key().equals(Times.BEHIND)
                 || ReplicaChanges.isMark(command.key());
     }
 
@@ -123,7 +117,7 @@ public record ReplicaState(long index, long time, Slots slots, long epoch, long 
 
     /** {@return the same of a log whose cluster has gone on so often without lost nodes} */
     public static long version(long epoch, long index) {
-        return epoch * MOST_UNKNOWN + index;
+        return epoch * RaiseVersions.GAP + index;
     }
 
     /**
@@ -131,7 +125,7 @@ public record ReplicaState(long index, long time, Slots slots, long epoch, long 
      * is no replica's.
      */
     long inherited() {
-        return index == 0 ? 0 : version() + MOST_UNKNOWN;
+        return index == 0 ? 0 : version() + RaiseVersions.GAP;
     }
 
     /**
@@ -186,7 +180,7 @@ public record ReplicaState(long index, long time, Slots slots, long epoch, long 
                 Entry record = records.next();
                 if (StoredForm.decode(ByteBuffer.wrap(record.value()), record.version())
                                 .version()
-                        > offspring.index()) {
+                        > offspring.version()) {
                     changes.delete(record.key());
                 }
             }
@@ -195,18 +189,30 @@ public record ReplicaState(long index, long time, Slots slots, long epoch, long 
                 store.prefix(new byte[] {Key.SERVICE}).entries()) {
             while (records.hasNext()) {
                 Entry record = records.next();
-                if (!ReplicaChanges.isMark(record, offspring.index())) { // Its changes are followed as before.
+                if (!ReplicaChanges.isMark(record, offspring.version())) { // Its changes are followed as before.
                     changes.delete(record.key());
                 }
             }
         }
-        Value slots = Value.of(offspring.slots().encode(), null, offspring.time(), Value.NEVER, 0);
-        ByteBuffer encoded = ByteBuffer.allocate(StoredForm.MAX_OVERHEAD + slots.bytes().length);
-        StoredForm.encode(slots, offspring.index(), encoded);
-        changes.put(ByteBuffer.wrap(Slots.KEY.stored()), encoded.flip(), WriteOptions.defaults());
+        put(Slots.KEY, offspring.slots().encode(), offspring, changes);
+        // Without the epoch its first leader would raise the versions again, to those of the next recovery.
+        put(RaiseVersions.KEY, offspring.epoch(), offspring, changes);
+        put(Times.BEHIND, offspring.behind(), offspring, changes);
         changes.put(
                 APPLIED.stored(), NONE.at(offspring.index(), offspring.time()).applied());
         BatchResult unused = store.apply(changes);
         store.sync();
+    }
+
+    private static void put(Key key, long number, Offspring offspring, Batch changes) {
+        if (number != 0) { // Replicas of the first release begin without the record.
+            put(key, ByteBuffer.allocate(Long.BYTES).putLong(number).array(), offspring, changes);
+        }
+    }
+
+    private static void put(Key key, byte[] bytes, Offspring offspring, Batch changes) {
+        ByteBuffer encoded = ByteBuffer.allocate(StoredForm.MAX_OVERHEAD + bytes.length);
+        StoredForm.encode(Value.of(bytes, null, offspring.time(), Value.NEVER, 0), offspring.version(), encoded);
+        changes.put(ByteBuffer.wrap(key.stored()), encoded.flip(), WriteOptions.defaults());
     }
 }

@@ -9,6 +9,7 @@ import io.stave.Snapshot;
 import io.stave.Stave;
 import io.stave.replica.form.StoredForm;
 import io.stave.service.Key;
+import io.stave.service.Times;
 import io.stave.service.Value;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
@@ -112,7 +113,7 @@ public final class ShardUnion {
                     }
                 }
             }
-            var unusedBehind = round.delete(ReplicaState.BEHIND);
+            var unusedBehind = round.delete(Times.BEHIND);
             var unusedBegun = round.delete(BEGUN);
             BatchResult unusedToo = store.apply(round.batch(encoder)
                     .put(

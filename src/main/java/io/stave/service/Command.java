@@ -536,8 +536,14 @@ public sealed interface Command
      *
      * @param slots at the beginning or the end of what it has
      * @param members who is in the new group, as the cluster names them
+     * @param inherits whether it begins with this one's epoch and time of day, which the first release cannot do
      */
-    record Divide(int group, Slots slots, List<String> members) implements Command {
+    record Divide(int group, Slots slots, List<String> members, boolean inherits) implements Command {
+
+        public Divide(int group, Slots slots, List<String> members) {
+            this(group, slots, members, true);
+        }
+
         @Override
         public Key key() {
             return Offspring.key(group);
@@ -553,7 +559,7 @@ public sealed interface Command
                 return Result.of(Status.NOT_DONE);
             }
             Write unused = state.put(Slots.KEY, Value.of(rest.encode(), null, state.now(), Value.NEVER, 0));
-            Value record = Value.of(Offspring.encode(slots, members), null, state.now(), Value.NEVER, 0);
+            Value record = Value.of(Offspring.encode(this, state), null, state.now(), Value.NEVER, 0);
             return Result.done(null, 0, state.put(key(), record));
         }
     }
@@ -568,6 +574,9 @@ public sealed interface Command
 
         /** Where the epoch is kept; 0 if there is no such record. */
         public static final Key KEY = Key.ofServers("epoch");
+
+        /** So many versions a cluster may have given that are not here: since a backup, or on nodes that were lost. */
+        public static final long GAP = 1L << 40;
 
         @Override
         public Key key() {

@@ -8,6 +8,9 @@ package io.stave.service;
  */
 public record Times(long now, long behind) {
 
+    /** Where a replica keeps how far the time of its log is behind the time of day; 0 if there is no such record. */
+    public static final Key BEHIND = Key.ofServers("behind");
+
     /** {@return an expiry that was given as {@link Command} has it, as a point in time of that clock} */
     public long of(long expiry) {
         if (Command.isLifetime(expiry)) {

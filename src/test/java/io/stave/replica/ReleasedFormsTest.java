@@ -148,7 +148,8 @@ class ReleasedFormsTest {
         all.put("add chunk", new AddChunk(K, 7, 2, bytes("ab")));
         all.put("drop chunks", new DropChunks(K, 7));
         all.put("hand off", new HandOff(new Put(K, bytes("v")), TIME, TIME - 1, 7, false));
-        all.put("divide", new Divide(7, new Slots(8192, 16384), List.of("a:1:2", "b:1:3")));
+        all.put("divide", new Divide(7, new Slots(8192, 16384), List.of("a:1:2", "b:1:3"), false));
+        all.put("divide inheriting", new Divide(7, new Slots(8192, 16384), List.of("a:1:2", "b:1:3"), true));
         all.put("raise versions", new RaiseVersions(3));
         Field field = new Field(bytes("f"), bytes("v"));
         all.put("set fields", new SetFields(K, true, List.of(field, new Field(bytes(""), bytes("")))));

@@ -223,7 +223,7 @@ class ReplicaTest {
             assertEquals(3 * most + 47, put(replica, 47));
             replica.checkpoint(directory.resolve("backup"));
             apply(replica, 48, 1, new Command.Divide(2, new Slots(0, Slots.of(KEY) + 1), List.of("a")));
-            assertEquals(3 * most + 48, replica.offspring().get(0).index(), "another log begins behind it");
+            assertEquals(3 * most + 48, replica.offspring().get(0).version(), "another log begins behind it");
             replica.checkpoint(directory.resolve("child"));
             ReplicaState.inherit(directory.resolve("child"), replica.offspring().get(0));
         }

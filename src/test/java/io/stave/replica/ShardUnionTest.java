@@ -15,6 +15,7 @@ import io.stave.service.Key;
 import io.stave.service.KeyValueService.Consistency;
 import io.stave.service.Namespace;
 import io.stave.service.Slots;
+import io.stave.service.Times;
 import io.stave.service.Transaction;
 import io.stave.service.Value;
 import java.nio.ByteBuffer;
@@ -102,7 +103,7 @@ class ShardUnionTest {
     void keysLiveAsLongAsTheyWouldHaveInTheCluster() {
         long now = System.currentTimeMillis();
         byte[] behind = ByteBuffer.allocate(Long.BYTES).putLong(2 * HOUR).array();
-        Value value = get(replica(now, put(now + 9 * HOUR), new Put(ReplicaState.BEHIND, behind)), KEY);
+        Value value = get(replica(now, put(now + 9 * HOUR), new Put(Times.BEHIND, behind)), KEY);
         assertNotNull(value);
         assertEquals(now + 11 * HOUR, value.expiry());
     }
@@ -112,7 +113,7 @@ class ShardUnionTest {
     void keysLiveOnWhoseLogWasFarBehind() {
         long now = System.currentTimeMillis();
         byte[] behind = ByteBuffer.allocate(Long.BYTES).putLong(10 * HOUR).array();
-        Value value = get(replica(now - 10 * HOUR, put(now - 7 * HOUR), new Put(ReplicaState.BEHIND, behind)), KEY);
+        Value value = get(replica(now - 10 * HOUR, put(now - 7 * HOUR), new Put(Times.BEHIND, behind)), KEY);
         assertNotNull(value);
         assertEquals(now + 3 * HOUR, value.expiry());
     }

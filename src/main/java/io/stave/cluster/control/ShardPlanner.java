@@ -2,6 +2,7 @@ package io.stave.cluster.control;
 
 import com.alipay.sofa.jraft.entity.PeerId;
 import io.stave.cluster.control.Symptom.Kind;
+import io.stave.cluster.group.Forms;
 import io.stave.cluster.group.GroupContext;
 import io.stave.cluster.route.ShardMap;
 import io.stave.cluster.route.ShardMap.Part;
@@ -49,6 +50,7 @@ final class ShardPlanner implements Planner {
     private static @Nullable Step goOn(ClusterState state) {
         ShardMap map = state.map();
         ShardView groups = state.groups();
+        boolean inherits = state.forms() >= Forms.INHERITANCE;
         for (Part part : map.parts()) {
             if (part.into() != 0 && !groups.group(part.number()).isEmpty()) {
                 Slots given = new Slots(part.at(), part.slots().to());
@@ -56,7 +58,7 @@ final class ShardPlanner implements Planner {
                 List<PeerId> learners = groups.learners(part.number());
                 // From then on the new one has them, as soon as enough replicas are made.
                 return new ShardStep.Both(
-                        new ShardStep.Give(part.number(), part.into(), given, voters, learners),
+                        new ShardStep.Give(part.number(), part.into(), given, voters, learners, inherits),
                         new ShardStep.Save(map.divided(part.number(), voters, learners), ""));
             }
             if (part.parent() != 0 && isMade(part, groups)) {
@@ -71,7 +73,8 @@ final class ShardPlanner implements Planner {
                         part.number(),
                         part.slots(),
                         groups.group(part.parent()),
-                        groups.learners(part.parent()));
+                        groups.learners(part.parent()),
+                        inherits);
             }
         }
         return null;

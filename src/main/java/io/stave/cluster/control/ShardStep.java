@@ -47,13 +47,15 @@ sealed interface ShardStep extends Step {
      *
      * @param voters of the shard, who are to vote in the new one too
      * @param learners likewise
+     * @param inherits as in {@link Command.Divide}
      */
-    record Give(int from, int into, Slots slots, List<PeerId> voters, List<PeerId> learners) implements ShardStep {
+    record Give(int from, int into, Slots slots, List<PeerId> voters, List<PeerId> learners, boolean inherits)
+            implements ShardStep {
         @Override
         public CompletableFuture<?> take(Cluster cluster) {
             List<String> names =
                     List.of(new Configuration(voters, learners).toString().split(","));
-            return cluster.execute(from, Transaction.of(new Command.Divide(into, slots, names)))
+            return cluster.execute(from, Transaction.of(new Command.Divide(into, slots, names, inherits)))
                     .thenAccept(outcome -> {
                         if (!outcome.result().done()) {
                             throw new ServiceException(

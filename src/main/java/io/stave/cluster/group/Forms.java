@@ -21,8 +21,11 @@ public final class Forms {
     /** Marks in the data, behind which deletes are noted for those who follow the changes. */
     public static final int CHANGES = 5;
 
+    /** Divisions whose new shard inherits the epoch and the time of day. */
+    public static final int INHERITANCE = 6;
+
     /** What this release knows. For the next new form, add a number above, and ask {@link #has} before it is used. */
-    public static final int LATEST = CHANGES;
+    public static final int LATEST = INHERITANCE;
 
     /**
      * What the first release knows. Its leaders write down what all others say in the field {@link #FIRST_FIELD}, and

@@ -11,7 +11,6 @@ import io.stave.cluster.machine.Machine;
 import io.stave.replica.Due;
 import io.stave.replica.KeyWatch;
 import io.stave.replica.Replica;
-import io.stave.replica.ReplicaState;
 import io.stave.replica.procedures.Procedures;
 import io.stave.replica.procedures.Turns;
 import io.stave.service.Command;
@@ -23,6 +22,7 @@ import io.stave.service.Procedure;
 import io.stave.service.ServiceException;
 import io.stave.service.ServiceException.Reason;
 import io.stave.service.Slots;
+import io.stave.service.Times;
 import io.stave.service.Transaction;
 import io.stave.service.Transaction.Outcome;
 import io.stave.service.Value;
@@ -420,7 +420,7 @@ public final class LocalShard implements Shard, KeyWatch.Watched, AutoCloseable 
         ClusterClock clock = context.node().clock();
         if (leads() && clock.isKnown() && !isRight(replica().state().behind())) {
             byte[] record = ByteBuffer.allocate(Long.BYTES).putLong(behind()).array();
-            var unused = toLeader.execute(Transaction.of(new Command.Put(ReplicaState.BEHIND, record)));
+            var unused = toLeader.execute(Transaction.of(new Command.Put(Times.BEHIND, record)));
         }
     }
 
@@ -439,9 +439,6 @@ public final class LocalShard implements Shard, KeyWatch.Watched, AutoCloseable 
         if (!member.leads()) {
             followed = null;
             return;
-        }
-        if (behind == 0 && !isRight(behind)) {
-            return; // A new shard has not noted it yet: keys would go by a wrong time, and might be deleted.
         }
         if (followed == null || followed != behind) {
             followed = behind;

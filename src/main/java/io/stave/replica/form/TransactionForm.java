@@ -102,6 +102,7 @@ public final class TransactionForm {
     private static final byte DELETE_FIELDS = 17;
     private static final byte ADD_TO_FIELD = 18;
     private static final byte ADD_DECIMAL_TO_FIELD = 19;
+    private static final byte DIVIDE_INHERITING = 20;
 
     private static final int HAS_CHUNKS = 1;
     private static final int HAS_CONTENT_TYPE = 2;
@@ -223,7 +224,7 @@ public final class TransactionForm {
             begin(DROP_CHUNKS, drop.key(), out);
             out.writeLong(drop.id());
         } else if (command instanceof Divide divide) {
-            begin(DIVIDE, divide.key(), out);
+            begin(divide.inherits() ? DIVIDE_INHERITING : DIVIDE, divide.key(), out);
             out.writeInt(divide.group());
             out.write(divide.slots().encode());
             write(String.join(",", divide.members()).getBytes(StandardCharsets.US_ASCII), out);
@@ -376,7 +377,8 @@ public final class TransactionForm {
             case COPY -> new Copy(key, key(in), in.get() != 0, in.get() != 0);
             case ADD_CHUNK -> new AddChunk(key, in.getLong(), in.getInt(), bytes(in));
             case DROP_CHUNKS -> new DropChunks(key, in.getLong());
-            case DIVIDE -> new Divide(in.getInt(), Slots.decode(in), List.of(text(in).split(",")));
+            case DIVIDE, DIVIDE_INHERITING ->
+                new Divide(in.getInt(), Slots.decode(in), List.of(text(in).split(",")), kind != DIVIDE);
             case RAISE_VERSIONS -> new RaiseVersions(in.getLong());
             case SET_FIELDS -> new SetFields(key, in.get() != 0, fields(in));
             case DELETE_FIELDS -> new DeleteFields(key, names(in));

@@ -9,6 +9,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.alipay.sofa.jraft.entity.PeerId;
 import com.alipay.sofa.jraft.util.Endpoint;
+import io.stave.cluster.group.Forms;
 import io.stave.cluster.route.LocalShards;
 import io.stave.cluster.route.ShardMap;
 import io.stave.cluster.route.ShardMap.Part;
@@ -56,6 +57,19 @@ class ShardPlannerTest {
         ClusterModel cluster = new ClusterModel(3);
         cluster.pass();
         assertNull(planner.next(cluster.state()));
+    }
+
+    @Test
+    void aNewShardInheritsWhenAllNodesKnowHow() {
+        ClusterModel cluster = new ClusterModel(3);
+        cluster.map = cluster.map.wanting(1).dividing(1, 0);
+        cluster.pass();
+        for (int forms : new int[] {Forms.FIRST, Forms.INHERITANCE}) {
+            cluster.forms = forms;
+            assertTrue(planner.next(cluster.state()) instanceof ShardStep.Both both
+                    && both.first() instanceof ShardStep.Give give
+                    && give.inherits() == (forms == Forms.INHERITANCE));
+        }
     }
 
     @Test
