@@ -12,6 +12,7 @@ import io.stave.cli.terminal.Style;
 import io.stave.cli.terminal.Terminal;
 import io.stave.cluster.ClusterClient;
 import io.stave.cluster.Founding;
+import io.stave.cluster.NetworkTest;
 import io.stave.cluster.TestNodes;
 import io.stave.server.run.Server;
 import io.stave.server.run.StartException;
@@ -19,7 +20,6 @@ import io.stave.server.run.TestServer;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.PrintStream;
-import java.net.ServerSocket;
 import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
@@ -140,11 +140,7 @@ class BackupCommandTest {
         }
         Path second = directory.resolve("second");
         run(new BackupCommand.Restore(terminal), target, "--data", second);
-        try (ServerSocket free = new ServerSocket(0)) {
-            int port = free.getLocalPort();
-            free.close();
-            Founding.found(second, "127.0.0.1:" + port);
-        }
+        Founding.found(second, "127.0.0.1:" + NetworkTest.freePort());
         try (Server node = start(second)) {
             await(node, "/readyz", "ready\n"::equals);
             assertEquals("two", get(node, "/kv/hello"));

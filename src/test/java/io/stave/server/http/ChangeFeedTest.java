@@ -232,6 +232,8 @@ class ChangeFeedTest {
             assertEquals(List.of("a"), keys(data(next.next())));
         }
         put("b", "1");
+        // A write is answered before the feed has it, and the first event does not wait.
+        assertEquals(List.of("b"), keys(changes("wait=1m&after=" + last)));
         HttpRequest again = request("/api/v1/changes")
                 .header("Accept", "text/event-stream")
                 .header("Last-Event-ID", last)

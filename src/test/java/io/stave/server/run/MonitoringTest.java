@@ -8,12 +8,12 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 import io.stave.Durability;
 import io.stave.backup.Schedule;
 import io.stave.cluster.Founding;
+import io.stave.cluster.NetworkTest;
 import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
 import java.io.File;
 import java.io.IOException;
 import java.io.InputStream;
-import java.net.ServerSocket;
 import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
@@ -100,11 +100,7 @@ class MonitoringTest {
             }
         }
         Path data = directory.resolve("data");
-        String address;
-        try (ServerSocket free = new ServerSocket(0)) {
-            address = "127.0.0.1:" + free.getLocalPort();
-        }
-        String unused = Founding.found(data, address);
+        String unused = Founding.found(data, "127.0.0.1:" + NetworkTest.freePort());
         try (Server server = TestServer.in(data)
                 .durability(Durability.SYNC)
                 .tls(directory.resolve("first.pem"), directory.resolve("first.key"))

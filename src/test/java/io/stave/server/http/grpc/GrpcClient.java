@@ -48,8 +48,11 @@ public final class GrpcClient implements AutoCloseable {
     private final Channel channel;
 
     public GrpcClient(int port, String... headers) {
-        connection =
-                NettyChannelBuilder.forAddress("localhost", port).usePlaintext().build();
+        // Unless it is set, the window grows with the speed of the machine, and so does what is sent but not read.
+        connection = NettyChannelBuilder.forAddress("localhost", port)
+                .flowControlWindow(NettyChannelBuilder.DEFAULT_FLOW_CONTROL_WINDOW)
+                .usePlaintext()
+                .build();
         Metadata metadata = new Metadata();
         for (int i = 0; i < headers.length; i += 2) {
             metadata.put(Metadata.Key.of(headers[i], Metadata.ASCII_STRING_MARSHALLER), headers[i + 1]);

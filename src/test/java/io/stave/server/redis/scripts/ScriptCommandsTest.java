@@ -142,8 +142,9 @@ class ScriptCommandsTest {
     void whatWasWrittenBeforeAnErrorStaysButNotBeforeALimit() throws IOException {
         assertTrue(eval("redis.call('set', KEYS[1], 1) error('x')", 1, "a").startsWith("-ERR user_script:1: x"));
         assertEquals("1", client.call("GET", "a"));
+        // Byte by byte it would take seconds, and might meet the limit of time first.
         String reply = eval(
-                "redis.call('set', KEYS[1], 2) local t = {} while true do t[#t + 1] = ('x'):rep(1000000 + #t) end",
+                "redis.call('set', KEYS[1], 2) local t = {} while true do t[#t + 1] = ('x'):rep(1000):rep(1000) end",
                 1,
                 "a");
         assertTrue(reply.contains("bytes of memory; nothing was written"), reply);
