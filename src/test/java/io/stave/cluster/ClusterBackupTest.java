@@ -34,6 +34,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Random;
@@ -256,16 +257,17 @@ class ClusterBackupTest {
         var unused = back(1, QUIET); // The last one may be from before the division.
         io.stave.backup.Upload.Result before = back(1, QUIET);
         assertTrue(before.bytes() < before.backup().bytes() / 2, "only what is new is stored");
+        String first = name(nodes.get(0)); // It may have stored all, if the others had no replica at the first try.
         String stopped = before.backup().shards().stream()
                 .map(StoredShard::node)
-                .filter(node -> !node.equals(name(nodes.get(0))))
-                .findFirst()
+                .min(Comparator.comparing(first::equals))
                 .orElseThrow();
         ReplicatedStore stopping = nodes.stream()
                 .filter(node -> name(node).equals(stopped))
                 .findFirst()
                 .orElseThrow();
-        io.stave.backup.Upload.Result result = back(0, (done, total) -> {
+        int asking = stopping == nodes.get(0) ? 1 : 0;
+        io.stave.backup.Upload.Result result = back(asking, (done, total) -> {
             if (nodes.remove(stopping)) {
                 stopping.close();
             }

@@ -38,7 +38,9 @@ import org.junit.jupiter.api.io.TempDir;
 @Timeout(300)
 class ClusterChangesTest extends TestNodes {
 
-    private static final int MINUTE = 60_000;
+    /** As long as a test may take, for somebody waits all through a division. */
+    private static final int WAIT_MILLIS = 300_000;
+
     private static final long PATIENCE_NANOS = 60_000_000_000L;
 
     private CompletableFuture<ChangedKeys> ask(int node, String prefix, @Nullable String after, int wait) {
@@ -73,19 +75,11 @@ class ClusterChangesTest extends TestNodes {
     }
 
     private long put(int node, String key) {
-        return nodes.get(node)
-                .execute(Transaction.of(new Put(key(key), new byte[1])), Consistency.QUORUM)
-                .join()
-                .result()
-                .version();
+        return resultOnce(nodes.get(node), new Put(key(key), new byte[1])).version();
     }
 
     private long delete(int node, String key) {
-        return nodes.get(node)
-                .execute(Transaction.of(new Delete(key(key))), Consistency.QUORUM)
-                .join()
-                .result()
-                .version();
+        return resultOnce(nodes.get(node), new Delete(key(key))).version();
     }
 
     private void awaitForms() {
@@ -107,7 +101,7 @@ class ClusterChangesTest extends TestNodes {
             put(i % 3, "old" + i);
         }
         String first = ask(0, "", null, 0).join().cursor();
-        CompletableFuture<ChangedKeys> waiting = ask(1, "new", first, MINUTE);
+        CompletableFuture<ChangedKeys> waiting = ask(1, "new", first, WAIT_MILLIS);
         assertFalse(waiting.isDone());
         Map<String, Long> expected = new TreeMap<>();
         expected.put("new", put(2, "new"));
@@ -124,7 +118,7 @@ class ClusterChangesTest extends TestNodes {
         until(1, "", first, expected);
 
         String second = follow(0, "", first, new TreeMap<>());
-        waiting = ask(0, "later", second, MINUTE);
+        waiting = ask(0, "later", second, WAIT_MILLIS);
         divide(2);
         for (int i = 0; i < 20; i++) {
             expected.put("key" + i, put(i % 3, "key" + i));

@@ -91,6 +91,8 @@ class HandOffsTest extends TestNodes {
         growAndAgree(2);
         run(0, put("changed", "old"));
         run(0, put("deleted", "old"));
+        // What a follower has not applied yet would count as later than the writes that it takes.
+        assertEquals("old", get(0, "deleted", Consistency.QUORUM));
         nodes.remove(1).close();
         waitLong();
         Result taken = one(0, put("changed", "new"));
@@ -125,7 +127,8 @@ class HandOffsTest extends TestNodes {
         nodes.remove(0).close();
         nodes.add(open(1));
         nodes.add(open(2));
-        run(0, put("k", "newer"));
+        awaitReady(nodes);
+        once(0, put("k", "newer"));
         ReplicatedStore alone = open(0);
         nodes.add(0, alone);
         until(() -> store(0).waitingCount() == 0);
@@ -166,6 +169,7 @@ class HandOffsTest extends TestNodes {
         run(0, put("k", "next"));
         assertEquals(0, store(0).waitingCount());
         assertFalse(store(0).refuse(before, "it came later"));
+        assertEquals("next", get(0, "k", Consistency.QUORUM)); // The node may be a follower, which has it only now.
         assertEquals("next", get(0, "k", Consistency.ONE));
     }
 

@@ -2,6 +2,7 @@ package io.stave.cluster;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.alipay.sofa.jraft.entity.PeerId;
 import com.alipay.sofa.jraft.rpc.RpcContext;
@@ -40,6 +41,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -53,7 +55,7 @@ class LateAnswerTest {
     private static final class Leading implements RpcProcessor<BytesValue> {
         private final BlockingQueue<Transaction> asked = new LinkedBlockingQueue<>();
         private final TestLine line;
-        private long version;
+        private final AtomicLong version = new AtomicLong();
 
         Leading(TestLine line) {
             this.line = line;
@@ -61,10 +63,10 @@ class LateAnswerTest {
 
         @Override
         public void handleRequest(RpcContext context, BytesValue request) {
-            line.fail(version == 0);
-            version++;
+            long next = version.incrementAndGet();
+            line.fail(next == 1);
             byte[] entry = request.getValue().toByteArray();
-            Result result = Result.received(Status.DONE, null, 0, version);
+            Result result = Result.received(Status.DONE, null, 0, next);
             context.sendResponse(BytesValue.of(ByteString.copyFrom(
                     Answer.of(new Outcome(true, -1, List.of(result))).encode())));
             asked.add(TransactionForm.read(entry));
@@ -105,7 +107,10 @@ class LateAnswerTest {
                 assertThrows(TimeoutException.class, () -> taken.get(held, TimeUnit.NANOSECONDS));
                 line.fail(false);
 
-                assertEquals(2, taken.get().result().version(), "the version that the lock has now");
+                long told = taken.get().result().version();
+                // On a busy machine the answer to the renewal is late too, and another one follows.
+                assertTrue(told >= 2, "the lock was not renewed");
+                assertEquals(leading.version.get(), told, "the version that the lock has now");
                 Transaction renewal = leading.asked.take();
                 assertEquals(List.of(new SetExpiry(LOCK, lifetime, SetExpiry.When.ALWAYS)), renewal.commands());
                 Requirement unchanged = renewal.requirements().get(0);

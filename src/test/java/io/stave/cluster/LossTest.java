@@ -117,7 +117,7 @@ class LossTest extends TestNodes {
             assertTrue(sure <= voters / 2 + 1, "a write is not sure of " + sure + " replicas now");
         }
         awaitReady(0);
-        assertEquals(1, run(0, new Add(key("counter"), 1)));
+        assertEquals(1, once(0, new Add(key("counter"), 1)));
         assertEquals(
                 "v",
                 new String(nodes.get(0).get(key("k"), Consistency.QUORUM).join().bytes(), US_ASCII));
@@ -135,7 +135,7 @@ class LossTest extends TestNodes {
         ReplicatedStore newer = open(4);
         nodes.add(newer);
         until(() -> newer.health().ready());
-        assertEquals(1, run(3, new Add(key("k"), 1)));
+        assertEquals(1, once(3, new Add(key("k"), 1)));
         until(() -> newer.get(key("k"), Consistency.ONE).join() != null);
         for (int i = 0; i < 3; i++) {
             nodes.remove(0).close();
@@ -146,7 +146,7 @@ class LossTest extends TestNodes {
         until(() -> recovery("node3", false).contains(address(newer) + " has joined while this node was away"));
         until(() -> recovery("node4", true).isEmpty());
         awaitReady(0);
-        assertEquals(2, run(0, new Add(key("k"), 1)));
+        assertEquals(2, once(0, new Add(key("k"), 1)));
     }
 
     /** The survivor has not heard of that. */
@@ -164,7 +164,7 @@ class LossTest extends TestNodes {
         nodes.add(open(3));
         until(() -> recovery("node3", true).isEmpty());
         awaitReady(1);
-        assertEquals(1, run(1, new Add(key("k"), 1)));
+        assertEquals(1, once(1, new Add(key("k"), 1)));
     }
 
     /** The groups of a node share one store for their logs, which is closed when it has failed. */
@@ -259,7 +259,7 @@ class LossTest extends TestNodes {
                 .get("shard-2", nodes.get(0).shards().local(2).member().self());
         until(() -> engine.getOptions().getElectionTimeoutMs() == 1_000);
         nodes.add(open(1));
-        assertEquals(1, run(0, new Add(key("k"), 1)));
+        assertEquals(1, once(0, new Add(key("k"), 1)));
     }
 
     /** A node that has not reached a leader for long does not let a write wait for the election. */
@@ -279,7 +279,7 @@ class LossTest extends TestNodes {
         grow(2);
         divide(2);
         for (int i = 0; i < 20; i++) {
-            assertEquals(1, run(0, new Add(key("k" + i), 1)));
+            assertEquals(1, once(0, new Add(key("k" + i), 1)));
         }
     }
 
@@ -300,7 +300,7 @@ class LossTest extends TestNodes {
     void aClusterGoesOnThatNobodyCanLead() throws Exception {
         beginAnew();
         join();
-        assertEquals(1, run(0, new Add(key("k"), 1)));
+        assertEquals(1, once(0, new Add(key("k"), 1)));
         assertEquals(2, nodes.get(0).replicas(2, 60_000).join());
         nodes.remove(1).close();
         until(() -> !nodes.get(0).member().isLed());
@@ -318,7 +318,7 @@ class LossTest extends TestNodes {
             assertTrue(client.recover(true).nodes().contains(address(nodes.get(0))));
         }
         awaitReady(0);
-        assertEquals(2, run(0, new Add(key("k"), 1)));
+        assertEquals(2, once(0, new Add(key("k"), 1)));
         // While it catches up, it may hear that it once had more. Then it stops, and joins anew at its next start.
         Supervisor emptied = nodes.get(1).shards().home().supervisor();
         until(() -> emptied.isStopped() || nodes.get(0).member().voters().size() == 2);
@@ -327,7 +327,7 @@ class LossTest extends TestNodes {
         }
         awaitReady(1);
         until(() -> nodes.get(0).member().voters().size() == 2);
-        assertEquals(3, run(1, new Add(key("k"), 1)));
+        assertEquals(3, once(1, new Add(key("k"), 1)));
     }
 
     /** The group of all nodes still has a leader then. */
@@ -339,7 +339,7 @@ class LossTest extends TestNodes {
             join();
         }
         divide(1);
-        assertEquals(1, run(0, new Add(key("counter"), 1)));
+        assertEquals(1, once(0, new Add(key("counter"), 1)));
         // All five have a replica at first. The map is written when only those are left that stay.
         Supplier<List<PeerId>> placed =
                 () -> nodes.get(0).shards().map().shards().get(0).all();
@@ -382,11 +382,11 @@ class LossTest extends TestNodes {
             insist(() -> assertEquals(2, client.recover(true).lost().size()));
         }
         until(() -> nodes.get(0).shardList().get(0).isLed());
-        assertEquals(2, run(0, new Add(key("counter"), 1)));
+        assertEquals(2, once(0, new Add(key("counter"), 1)));
         until(() -> {
             List<ShardInfo> shards = nodes.get(0).shardList();
             return shards.size() == 1 && shards.get(0).voters() == 3;
         });
-        assertEquals(3, run(1, new Add(key("counter"), 1)));
+        assertEquals(3, once(1, new Add(key("counter"), 1)));
     }
 }

@@ -160,9 +160,12 @@ class MembersTest {
     @BeforeEach
     void begin() {
         run(0, new Put(KEY, bytes("v")));
-        until(() -> NODES.stream()
-                .allMatch(node -> all(
-                        node.members(), member -> member.answers() && member.applied() > 0 && !member.shortOfSpace())));
+        until(() -> NODES.stream().allMatch(node -> all(node.members(), MembersTest::isWell)));
+    }
+
+    private static boolean isWell(MemberState member) {
+        String problem = member.problem();
+        return member.answers() && member.applied() > 0 && !member.shortOfSpace() && problem.isEmpty();
     }
 
     private static Path root(int node) {

@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNotEquals;
+import static org.junit.jupiter.api.Assertions.assertNotNull;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -189,7 +190,7 @@ class MembershipTest extends TestNodes {
             ReplicatedStore added = open(3);
             nodes.add(added);
             until(() -> added.health().ready());
-            assertEquals(1, run(2, new Add(key("k"), 1)));
+            assertEquals(1, once(2, new Add(key("k"), 1)));
             for (ReplicatedStore node : nodes) {
                 assertEquals(3, node.member().voters().size());
                 assertEquals(List.of(added.member().self()), node.member().learners());
@@ -204,8 +205,10 @@ class MembershipTest extends TestNodes {
         ReplicatedStore next = open(4);
         nodes.add(next);
         until(() -> next.health().ready());
+        // The others are a majority for the removal, of which it has heard when it has read at 'quorum'.
+        assertNotNull(next.get(key("k"), Consistency.QUORUM).join());
         assertEquals(3, next.member().voters().size());
-        assertEquals(2, run(3, new Add(key("k"), 1)));
+        assertEquals(2, once(3, new Add(key("k"), 1)));
     }
 
     /** It gives up the lead when the second one has much to write and answers late, and has to lead again. */

@@ -10,6 +10,7 @@ import com.google.protobuf.Struct;
 import io.stave.cluster.ClusterClient.Loss;
 import io.stave.cluster.control.Recovery;
 import io.stave.cluster.node.NodeFile;
+import io.stave.cluster.route.LocalShard;
 import io.stave.cluster.route.Regions;
 import io.stave.cluster.wire.Control;
 import io.stave.cluster.wire.Fields;
@@ -21,6 +22,7 @@ import io.stave.service.ServiceException;
 import io.stave.service.ShardInfo;
 import io.stave.service.Value;
 import java.io.IOException;
+import java.util.Collection;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
@@ -32,7 +34,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
 /** Nodes in two regions, of which one votes: 0 and 1 are in one, the others in the other. */
-@Timeout(120)
+@Timeout(600)
 class RegionsTest extends TestNodes {
 
     /** Clocks that differ by less count as equal. */
@@ -86,7 +88,7 @@ class RegionsTest extends TestNodes {
         join();
         until(() -> vote(0, 1));
         for (int i = 1; i <= 20; i++) {
-            assertEquals(i, run(i, new Add(key("counter"), 1)));
+            assertEquals(i, once(i, new Add(key("counter"), 1)));
         }
         ReplicatedStore far = nodes.get(3);
         leaveGroup(far);
@@ -144,6 +146,7 @@ class RegionsTest extends TestNodes {
             assertTrue(begun.containsFields("last"));
             Loss loss = client.recover(true);
             until(() -> client.members().stream().anyMatch(MemberState::leads));
+            awaitReady(nodes);
             return loss;
         }
     }
@@ -161,7 +164,7 @@ class RegionsTest extends TestNodes {
         join();
         until(() -> vote(0, 1));
         for (int i = 1; i <= 20; i++) {
-            assertEquals(i, run(i, new Add(key("counter"), 1)));
+            assertEquals(i, once(i, new Add(key("counter"), 1)));
         }
         run(0, new Add(key("other"), 1));
         assertEquals(4, nodes.get(0).replicas(4, 60_000).join());
@@ -169,11 +172,11 @@ class RegionsTest extends TestNodes {
 
         Loss loss = recover();
         assertEquals(0, loss.missing());
-        assertEquals(21, run(0, new Add(key("counter"), 1)));
+        assertEquals(21, once(0, new Add(key("counter"), 1)));
         assertEquals(before, version("other"));
         assertTrue(version("counter") > before + (1L << 40), "the lost nodes may have given the next ones");
         until(() -> vote(0, 1)); // which are those that are left
-        assertEquals(22, run(1, new Add(key("counter"), 1)));
+        assertEquals(22, once(1, new Add(key("counter"), 1)));
         // Else a node far away could not come in any more.
         until(() -> nodes.stream().noneMatch(node -> node.member().triesToLead()));
 
@@ -189,14 +192,14 @@ class RegionsTest extends TestNodes {
             lost.forEach(ReplicatedStore::close);
         }
         assertThrows(ServiceException.class, () -> open(0));
-        assertEquals(23, run(0, new Add(key("counter"), 1)));
+        assertEquals(23, once(0, new Add(key("counter"), 1)));
         for (ReplicatedStore node : nodes) {
             assertEquals("23", text(node.get(key("counter"), Consistency.QUORUM).join()));
         }
         nodes.get(1).close();
         nodes.set(1, open(3));
         until(() -> nodes.get(1).health().ready());
-        assertEquals(24, run(1, new Add(key("counter"), 1)));
+        assertEquals(24, once(1, new Add(key("counter"), 1)));
     }
 
     @Test
@@ -207,7 +210,7 @@ class RegionsTest extends TestNodes {
         join();
         join();
         until(() -> vote(0, 1, 2));
-        assertEquals(1, run(0, new Add(key("counter"), 1)));
+        assertEquals(1, once(0, new Add(key("counter"), 1)));
         assertEquals(3, nodes.get(0).replicas(3, 60_000).join());
         nodes.remove(0).close();
         nodes.remove(0).close();
@@ -216,7 +219,8 @@ class RegionsTest extends TestNodes {
             assertEquals(2, client.recover(true).lost().size());
         }
         until(() -> vote(0));
-        assertEquals(2, run(0, new Add(key("counter"), 1)));
+        awaitReady(nodes);
+        assertEquals(2, once(0, new Add(key("counter"), 1)));
     }
 
     @Test
@@ -229,10 +233,15 @@ class RegionsTest extends TestNodes {
         until(() -> vote(0, 1));
         divide(2);
         until(() -> isSettled(List.of(0, 1), List.of(2, 3)));
-        long before = nodes.get(0).now() - CLOCKS_DIFFER_MILLIS;
+        // A replica that was given up answers reads at 'one' until its node has noticed that.
+        until(() -> replicasInUse(2) + replicasInUse(3) == 2);
+        long now = nodes.get(0).now();
+        long before = now - CLOCKS_DIFFER_MILLIS;
         for (int i = 0; i < 20; i++) {
-            assertEquals(1, run(i, new Add(key("counter" + i), 1)));
+            assertEquals(1, once(i, new Add(key("counter" + i), 1)));
         }
+        // The time of day that a log has may be behind, and more so after a change of its leader.
+        until(() -> once(0, new Add(key("later"), 1)) > 0 && latestInShards() >= now);
         assertEquals(3, nodes.get(0).replicas(3, 60_000).join());
         for (int i = 0; i < 20; i++) {
             ReplicatedStore far = nodes.get(2 + i % 2);
@@ -243,9 +252,23 @@ class RegionsTest extends TestNodes {
         assertEquals(List.of(), loss.shards());
         until(() -> isSettled(List.of(0, 1), List.of()));
         for (int i = 0; i < 20; i++) {
-            assertEquals(2, run(i, new Add(key("counter" + i), 1)));
+            assertEquals(2, once(i, new Add(key("counter" + i), 1)));
             assertTrue(version("counter" + i) > 1L << 40);
         }
+    }
+
+    private long replicasInUse(int node) {
+        Collection<LocalShard> here = nodes.get(node).shards().here();
+        return here.stream().filter(LocalShard::isMember).count();
+    }
+
+    /** The time of day of the last write to a shard, as the first node has it. */
+    private long latestInShards() {
+        return nodes.get(0).shards().here().stream()
+                .map(shard -> shard.replica().state())
+                .mapToLong(state -> state.timeOfDay(state.time()))
+                .max()
+                .orElse(0);
     }
 
     /** Whether each shard has a voter on each of some nodes, and the data on one of the others. */

@@ -129,6 +129,11 @@ class ReplicatedStoreTest {
                 .result();
     }
 
+    /** For long loops, in which a stall may bring another leader. */
+    private static Result once(int node, Command command) {
+        return TestNodes.resultOnce(OPEN.get(node), command);
+    }
+
     private static String text(int node, Key key) {
         Value value = OPEN.get(node).get(key, Consistency.QUORUM).join();
         return value == null ? null : new String(value.bytes(), US_ASCII);
@@ -149,7 +154,7 @@ class ReplicatedStoreTest {
     @Test
     void anyNodeTakesWritesAndReadsAreNeverStale() {
         for (int i = 1; i <= 150; i++) {
-            assertEquals(i, run(i % NODES, new Add(counter, 1)).number());
+            assertEquals(i, once(i % NODES, new Add(counter, 1)).number());
             assertEquals(Integer.toString(i), text((i + 1) % NODES, counter));
         }
         assertEquals(
@@ -197,8 +202,8 @@ class ReplicatedStoreTest {
         List<Key> written = new ArrayList<>();
         for (int i = 0; i < 100; i++) {
             written.add(key("before" + i));
-            assertTrue(run(i % NODES, new Put(written.get(i), bytes("v"))).done());
-            assertEquals(i + 1, run(i % NODES, new Add(counter, 1)).number());
+            assertTrue(once(i % NODES, new Put(written.get(i), bytes("v"))).done());
+            assertEquals(i + 1, once(i % NODES, new Add(counter, 1)).number());
         }
         AtomicBoolean closed = new AtomicBoolean();
         CompletableFuture<Void> others = CompletableFuture.runAsync(() -> {
@@ -214,6 +219,7 @@ class ReplicatedStoreTest {
         for (int node = 0; node < NODES; node++) {
             open(node);
         }
+        TestNodes.awaitReady(OPEN.values());
         for (Key key : written) {
             assertEquals("v", text(leader, key));
         }
@@ -264,6 +270,7 @@ class ReplicatedStoreTest {
         for (int node = 1; node < NODES; node++) {
             open(node);
         }
+        TestNodes.awaitReady(OPEN.values());
     }
 
     @Test
@@ -273,7 +280,7 @@ class ReplicatedStoreTest {
         run(follower, new Put(counter, bytes("1")));
         OPEN.get(follower).member().replica().close();
         for (int i = 2; i < 50; i++) {
-            run((follower + 1) % NODES, new Put(counter, bytes("" + i)));
+            once((follower + 1) % NODES, new Put(counter, bytes("" + i)));
         }
         assertEquals("49", text(follower, counter), "it waits until the node has it");
     }

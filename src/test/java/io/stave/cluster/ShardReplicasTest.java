@@ -138,7 +138,7 @@ class ShardReplicasTest extends TestNodes {
         assertFalse(has(nodes.get(spare), 2));
         nodes.set(late, open(late));
         until(() -> has(nodes.get(late), 2));
-        assertEquals(1, run(spare, new Add(key("a"), 1)));
+        assertEquals(1, once(spare, new Add(key("a"), 1)));
     }
 
     /** What has expired in the data that was divided may be gone from it, though the new shard has kept it. */
@@ -155,7 +155,7 @@ class ShardReplicasTest extends TestNodes {
         nodes.get(2).close();
         ask(1);
         until(() -> has(nodes.get(0), 2) && has(nodes.get(1), 2));
-        run(0, new SetExpiry(key("kept"), Value.NEVER, SetExpiry.When.ALWAYS));
+        once(0, new SetExpiry(key("kept"), Value.NEVER, SetExpiry.When.ALWAYS));
         ahead = TimeUnit.MINUTES.toMillis(20);
         nanosAhead = TimeUnit.MINUTES.toNanos(20);
         // A read that finds the time of the log out of date adds an entry to it.

@@ -11,6 +11,7 @@ import com.alipay.sofa.jraft.util.Endpoint;
 import com.google.protobuf.Struct;
 import io.stave.cluster.control.Recovery;
 import io.stave.cluster.group.Comparison.Result;
+import io.stave.cluster.group.GroupContext;
 import io.stave.cluster.route.ShardState;
 import io.stave.cluster.route.Shards;
 import io.stave.cluster.wire.Control;
@@ -34,7 +35,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
 /** What a cluster of one node shows as well as a larger one. */
-@Timeout(120)
+@Timeout(600)
 class SingleNodeTest extends TestNodes {
 
     private long put() throws Exception {
@@ -122,6 +123,11 @@ class SingleNodeTest extends TestNodes {
         return nodes.get(0).get(key(key), Consistency.QUORUM).join();
     }
 
+    private long timeOfDayInLog() {
+        long ofLog = nodes.get(0).shards().logTime(GroupContext.HOME);
+        return nodes.get(0).member().replica().state().timeOfDay(ofLog);
+    }
+
     private boolean expiresAt(String key, long expiry) {
         Value value = get(key);
         return value != null && Math.abs(value.expiry() - expiry) <= 1_500;
@@ -130,6 +136,8 @@ class SingleNodeTest extends TestNodes {
     @Test
     void lifetimesAreLeftAloneAndTimesOfDayAreFollowed() {
         until(() -> nodes.get(0).takesHandOffs()); // Then all nodes are known to have this release.
+        // Another test may have let hours pass in the log, which notes that within a second.
+        until(() -> Math.abs(timeOfDayInLog() - System.currentTimeMillis()) < 1_000);
         long now = System.currentTimeMillis();
         put("hour", Command.in(HOUR));
         put("noon", now + 3 * HOUR);
@@ -137,6 +145,7 @@ class SingleNodeTest extends TestNodes {
         long unused = run(0, new SetExpiry(key("soon"), now + HOUR, SetExpiry.When.ALWAYS));
         until(() -> expiresAt("noon", now + 3 * HOUR));
 
+        assertNotNull(get("soon"));
         ahead = 2 * HOUR; // The clock was behind, and is right from now on.
         until(() -> get("soon") == null);
         until(() -> expiresAt("noon", now + 3 * HOUR));

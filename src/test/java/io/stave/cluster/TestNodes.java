@@ -11,6 +11,7 @@ import io.stave.service.Key;
 import io.stave.service.KeyValueService;
 import io.stave.service.KeyValueService.Consistency;
 import io.stave.service.Namespace;
+import io.stave.service.Result;
 import io.stave.service.ServiceException;
 import io.stave.service.Transaction;
 import io.stave.service.Transaction.Idempotency;
@@ -18,6 +19,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.List;
 import java.util.Map;
 import java.util.UUID;
@@ -73,7 +75,7 @@ public abstract class TestNodes {
         if (isNew) {
             found();
         } else {
-            until(() -> nodes.stream().allMatch(node -> node.health().ready()));
+            awaitReady(nodes);
         }
     }
 
@@ -181,6 +183,11 @@ public abstract class TestNodes {
         });
     }
 
+    /** A request waits ten seconds for an election, and two on a node that has not reached a leader for long. */
+    static void awaitReady(Collection<ReplicatedStore> nodes) {
+        until(() -> nodes.stream().allMatch(node -> node.health().ready()));
+    }
+
     /** Waits until all nodes know that so many do not answer. */
     void awaitSilence(int count) {
         until(() -> nodes.stream()
@@ -215,14 +222,22 @@ public abstract class TestNodes {
                 .number();
     }
 
-    /** For long loops: a stall may bring another leader, to whom a write is sent again if it has an idempotency key. */
+    /** For where another node may begin to lead: in long loops, and right after elections, divisions and recoveries. */
+    long once(int node, Command command) {
+        return once(nodes.get(node % nodes.size()), command);
+    }
+
     static long once(KeyValueService node, Command command) {
+        return resultOnce(node, command).number();
+    }
+
+    /** A write is sent again to the next leader if it has an idempotency key. */
+    static Result resultOnce(KeyValueService node, Command command) {
         byte[] id = UUID.randomUUID().toString().getBytes(US_ASCII);
         Idempotency once = new Idempotency(Namespace.DEFAULT, id, new byte[32]);
         return node.execute(new Transaction(List.of(command), List.of(), false, once), Consistency.QUORUM)
                 .join()
-                .result()
-                .number();
+                .result();
     }
 
     void ask(int count) throws IOException {

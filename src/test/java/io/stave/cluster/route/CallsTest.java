@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 
 import io.stave.cluster.TestNodes;
+import io.stave.cluster.group.Forms;
 import io.stave.cluster.group.Proposal;
 import io.stave.cluster.machine.Machine;
 import io.stave.service.Command;
@@ -44,6 +45,9 @@ class CallsTest extends TestNodes {
         nodes.get(0).serve(ProcedureContract.PROCEDURE);
         home = nodes.get(0).shards().home();
         until(() -> nodes.get(0).health().ready());
+        // Agreeing on them is a write that listeners hear. Before it, receipts expire by the time of day, which the log
+        // is ahead of when a test has had the process stand still.
+        until(() -> home.context().node().forms().has(Forms.LATEST));
     }
 
     private Deadline deadline() {

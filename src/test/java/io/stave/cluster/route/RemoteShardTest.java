@@ -11,6 +11,7 @@ import com.alipay.sofa.jraft.rpc.RpcProcessor;
 import com.alipay.sofa.jraft.util.Endpoint;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.BytesValue;
+import io.stave.cluster.NetworkTest;
 import io.stave.cluster.group.NodeContext;
 import io.stave.cluster.machine.Machine;
 import io.stave.cluster.wire.Authority;
@@ -24,8 +25,6 @@ import io.stave.service.ServiceException;
 import io.stave.service.ServiceException.Reason;
 import io.stave.service.Transaction;
 import java.io.IOException;
-import java.net.InetAddress;
-import java.net.ServerSocket;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -90,9 +89,7 @@ class RemoteShardTest {
     /** So a node answers that has no replica any more. */
     @Test
     void anEmptyAnswerConfirmsNothing() throws IOException {
-        try (ServerSocket free = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
-            leader = new PeerId("127.0.0.1", free.getLocalPort());
-        }
+        leader = new PeerId("127.0.0.1", NetworkTest.freePort());
         Listener listener = new Listener(network, leader.getEndpoint());
         listener.registerProcessor(new RpcProcessor<BytesValue>() {
             @Override

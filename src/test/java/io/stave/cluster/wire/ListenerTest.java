@@ -13,6 +13,7 @@ import io.netty.handler.ssl.ApplicationProtocolConfig.SelectorFailureBehavior;
 import io.netty.handler.ssl.SslContext;
 import io.netty.handler.ssl.SslContextBuilder;
 import io.netty.handler.ssl.SslProvider;
+import io.stave.cluster.NetworkTest;
 import java.net.InetAddress;
 import java.net.ServerSocket;
 import java.util.concurrent.CompletableFuture;
@@ -21,12 +22,6 @@ import org.junit.jupiter.api.Test;
 
 /** What a node does for somebody who has no certificate. */
 class ListenerTest {
-
-    private static int freePort() throws Exception {
-        try (ServerSocket socket = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
-            return socket.getLocalPort();
-        }
-    }
 
     /** Else he would reach what this node alone can reach. */
     @Test
@@ -42,7 +37,7 @@ class ListenerTest {
                         SelectedListenerFailureBehavior.ACCEPT,
                         Frame.ROUTED))
                 .build();
-        Endpoint at = new Endpoint("127.0.0.1", freePort());
+        Endpoint at = new Endpoint("127.0.0.1", NetworkTest.freePort());
         try (Network server = new Network(node);
                 Network client = new Network(null, stranger);
                 ServerSocket other = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
