@@ -35,6 +35,7 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterAll;
@@ -343,12 +344,12 @@ class ReplicatedStoreTest {
 
     @Test
     void keysExpireThoughNobodyWrites() {
-        long soon = System.currentTimeMillis() + 1_000;
         Key passing = key("passing");
-        run(0, new Put(passing, bytes("v"), null, soon, Condition.NONE, false));
+        long before = System.nanoTime();
+        run(0, new Put(passing, bytes("v"), null, Command.in(1_000), Condition.NONE, false));
         var unused = OPEN.get(0).get(passing, Consistency.QUORUM).join(); // by then this node has the write
         TestNodes.until(() -> OPEN.get(0).get(passing, Consistency.ONE).join() == null);
-        assertTrue(OPEN.get(0).now() >= soon);
+        assertTrue(System.nanoTime() - before >= TimeUnit.SECONDS.toNanos(1));
         TestNodes.until(() -> text(0, passing) == null); // which brings the time into the log
         assertNull(text(2, passing));
     }

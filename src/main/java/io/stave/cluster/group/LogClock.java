@@ -94,6 +94,11 @@ public final class LogClock {
         return millis() - SLACK_MILLIS;
     }
 
+    /** The same for a read that asks nobody, and so must not go by an estimate that may be ahead of the leader. */
+    public synchronized long surelyReached() {
+        return leads ? ofEntry() : monotonic() + sure - SLACK_MILLIS;
+    }
+
     /** An entry with this time was applied: it cannot be earlier, and was not much later when that was acknowledged. */
     synchronized void applied(long ofEntry) {
         if (!leads) {

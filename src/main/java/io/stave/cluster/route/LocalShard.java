@@ -186,17 +186,21 @@ public final class LocalShard implements Shard, KeyWatch.Watched, AutoCloseable 
         return context.clock().ofEntry();
     }
 
+    private long surelyNow() {
+        return context.clock().surelyReached();
+    }
+
     @Override
     public CompletableFuture<@Nullable Value> get(Key key, Consistency consistency, Deadline deadline) {
         if (consistency == Consistency.ONE) {
             return here(replica -> {
                 Value value = replica.get(key);
-                return isOver(value) ? null : value;
+                return isOver(value, surelyNow()) ? null : value;
             });
         }
         return upToDate(deadline).thenCompose(replica -> {
             Value value = replica.get(key);
-            return isOver(value)
+            return isOver(value, now())
                     ? afterNow(deadline).thenApply(later -> later.get(key))
                     : CompletableFuture.completedFuture(value);
         });
@@ -206,8 +210,8 @@ public final class LocalShard implements Shard, KeyWatch.Watched, AutoCloseable 
     public CompletableFuture<@Nullable Value> get(HandOff handOff) {
         Key key = handOff.key();
         Transaction reads = new Transaction(List.of(handOff, new Command.Get(key)), List.of(), false, null);
-        return here(replica ->
-                Router.notePlace(replica.get(reads, now()).results().get(1).value(), this, key));
+        return here(replica -> Router.notePlace(
+                replica.get(reads, surelyNow()).results().get(1).value(), this, key));
     }
 
     /** Reads what this node has, whatever it may have missed. */
@@ -220,10 +224,10 @@ public final class LocalShard implements Shard, KeyWatch.Watched, AutoCloseable 
     }
 
     /** Whether a value has expired by now, though not by the time of the log. */
-    private boolean isOver(@Nullable Value value) {
+    private boolean isOver(@Nullable Value value, long now) {
         return value != null
                 && value.expiry() != Value.NEVER
-                && value.expiry() <= replica().state().timeOfDay(now());
+                && value.expiry() <= replica().state().timeOfDay(now);
     }
 
     /** Keys expire by the time of the log, which stands still while nobody writes. */
@@ -236,7 +240,7 @@ public final class LocalShard implements Shard, KeyWatch.Watched, AutoCloseable 
         if (transaction.onlyReads()) {
             // One state may have to wait for the disk, which the threads of the clients must not.
             return consistency == Consistency.ONE
-                    ? read(consistency, replica -> replica.get(transaction, now()), deadline)
+                    ? read(consistency, replica -> replica.get(transaction, surelyNow()), deadline)
                     : get(transaction, deadline);
         }
         return turns.afterScripts(transaction, () -> write(transaction, consistency, deadline));
@@ -307,8 +311,8 @@ public final class LocalShard implements Shard, KeyWatch.Watched, AutoCloseable 
     private CompletableFuture<Outcome> get(Transaction reads, Deadline deadline) {
         return upToDate(deadline).thenCompose(replica -> {
             Outcome outcome = replica.get(reads, 0);
-            boolean isOver = outcome.results().stream().anyMatch(result -> isOver(result.value()))
-                    || reads.requirements().stream().anyMatch(required -> isOver(replica.get(required.key())));
+            boolean isOver = outcome.results().stream().anyMatch(result -> isOver(result.value(), now()))
+                    || reads.requirements().stream().anyMatch(required -> isOver(replica.get(required.key()), now()));
             return isOver
                     ? afterNow(deadline).thenApply(later -> later.get(reads, 0))
                     : CompletableFuture.completedFuture(outcome);

@@ -57,6 +57,18 @@ class LogClockTest {
         assertTrue(clock.ofEntry() >= expiry, "and gone soon after");
     }
 
+    @Test
+    void aNodeThatStartedLongBeforeTheLeaderSeesNoKeyExpireEarly() {
+        clock.applied(1_000);
+        now += 30_000; // in which the time of the log stands still
+        clock.applied(1_002);
+        long expiry = 1_002 + LogClock.SLACK_MILLIS + 1_000;
+        now += 1_000;
+        assertTrue(clock.surelyReached() < expiry);
+        now += LogClock.SLACK_MILLIS;
+        assertTrue(clock.surelyReached() >= expiry);
+    }
+
     /** Or a lock would be over before its time in a cluster with little to do. */
     @Test
     void timeStopsForAWriteThoughNobodyLooksMeanwhile() {
