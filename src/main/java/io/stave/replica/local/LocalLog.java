@@ -15,13 +15,20 @@ import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
+import java.util.concurrent.RejectedExecutionException;
 import java.util.function.LongSupplier;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
  * The log of a server on its own: its store. One thread writes. What arrives while a batch is being forced becomes the
  * next batch, so that one force serves all who wait; and since nobody else writes, a command that reads and then writes
  * needs no lock.
+ *
+ * <p>Where nothing is forced, a batch takes less time than it takes to wake that thread. So it is written by the event
+ * loop that brings its first request, when that has read all others. A disk may hold up such a write, too: after a slow
+ * one the loops are spared for a while.
  */
 final class LocalLog implements Log {
 
@@ -39,19 +46,33 @@ final class LocalLog implements Log {
     private static final long MOST_WAITING_BYTES = 64L << 20;
     private static final int PART_OF_HEAP = 8;
 
+    /** A batch is slow that takes longer. */
+    private static final long QUICK_NANOS = 1_000_000;
+
+    /** Event loops are spared for so many times as long as it took. */
+    private static final int SPARED_TIMES = 10;
+
     private record Request(Transaction transaction, long bytes, CompletableFuture<Outcome> answer) {}
 
     private final Replica replica;
     private final KeyWatch watch;
     private final LongSupplier clock;
     private final Runnable stopped;
+    private final Supplier<@Nullable Executor> eventLoop;
     private final long limit;
     private final Thread thread;
 
     // Guarded by this.
     private final ArrayDeque<Request> waiting = new ArrayDeque<>();
     private long waitingBytes;
+
+    /** Whether nobody writes, and nobody is about to. */
     private boolean idle;
+
+    /** Whether an event loop writes in the place of the thread. */
+    private boolean isLent;
+
+    private long sparedUntil = System.nanoTime();
     private boolean closed;
     private boolean suspended;
     private boolean stoppedByOthers;
@@ -64,8 +85,15 @@ final class LocalLog implements Log {
      * @param clock milliseconds since 1970
      * @param stopped called on this thread after the store has stopped writing, to open it again; nothing is taken
      *     until it returns
+     * @param eventLoop gives that of the calling thread, if it has one that may write
      */
-    LocalLog(Replica replica, KeyWatch watch, LongSupplier clock, Runnable stopped) {
+    LocalLog(
+            Replica replica,
+            KeyWatch watch,
+            LongSupplier clock,
+            Runnable stopped,
+            Supplier<@Nullable Executor> eventLoop) {
+        this.eventLoop = eventLoop;
         this.replica = replica;
         this.watch = watch;
         this.clock = clock;
@@ -92,11 +120,53 @@ final class LocalLog implements Log {
             waitingBytes += request.bytes;
             waiting.add(request);
             if (idle) {
-                idle = false;
-                notifyAll();
+                startWriting();
             }
         }
         return request.answer;
+    }
+
+    /** Has somebody write what waits; under the lock. */
+    private void startWriting() {
+        idle = false;
+        Executor loop = System.nanoTime() - sparedUntil < 0 ? null : eventLoop.get();
+        if (loop != null) {
+            try {
+                loop.execute(this::writeOnLoop);
+                isLent = true;
+                return;
+            } catch (RejectedExecutionException | OutOfMemoryError e) {
+                // The thread is still there.
+            }
+        }
+        notifyAll();
+    }
+
+    private void writeOnLoop() {
+        long begun = System.nanoTime();
+        boolean working = true;
+        try {
+            List<Request> requests = new ArrayList<>();
+            takeBatch(requests);
+            working = replica.write(() -> attempt(requests));
+        } finally {
+            giveBack(working, System.nanoTime() - begun);
+        }
+    }
+
+    private synchronized void giveBack(boolean working, long nanos) {
+        isLent = false;
+        stoppedByOthers |= !working;
+        if (nanos > QUICK_NANOS) {
+            sparedUntil = System.nanoTime() + SPARED_TIMES * nanos;
+        }
+        if (stoppedByOthers || closed) {
+            notifyAll();
+        } else if (waiting.isEmpty()) {
+            idle = true;
+        } else {
+            startWriting();
+        }
     }
 
     private void run() {
@@ -117,11 +187,11 @@ final class LocalLog implements Log {
      * end.
      */
     private synchronized boolean take(List<Request> into) {
-        while (waiting.isEmpty() && !stoppedByOthers) {
-            if (closed) {
+        while (isLent || waiting.isEmpty() && !stoppedByOthers) {
+            if (closed && !isLent) {
                 return false;
             }
-            idle = true;
+            idle = !isLent;
             try {
                 wait();
             } catch (InterruptedException e) {
@@ -129,9 +199,13 @@ final class LocalLog implements Log {
             }
         }
         idle = false;
-        if (stoppedByOthers) {
-            return true;
+        if (!stoppedByOthers) {
+            takeBatch(into);
         }
+        return true;
+    }
+
+    private synchronized void takeBatch(List<Request> into) {
         long bytes = 0;
         for (Request next = waiting.peek(); next != null; next = waiting.peek()) {
             if (bytes > 0 && bytes + next.bytes > BATCH_BYTES) {
@@ -141,7 +215,6 @@ final class LocalLog implements Log {
             into.add(waiting.remove());
         }
         waitingBytes -= bytes;
-        return true;
     }
 
     private void suspend() {

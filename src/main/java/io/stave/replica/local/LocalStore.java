@@ -39,6 +39,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.Executor;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.ThreadFactory;
@@ -51,7 +52,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The service of a server on its own: one {@link Replica} whose store is the log. Reads take place on the calling
- * thread; all writes on one thread ({@link LocalLog}); long values, lists and counts on a few others.
+ * thread; writes on one thread at a time ({@link LocalLog}); long values, lists and counts on a few others.
  */
 public final class LocalStore implements KeyValueService {
 
@@ -119,9 +120,27 @@ public final class LocalStore implements KeyValueService {
      *     understand, or of a newer service
      */
     public static LocalStore open(Path directory, Durability durability, Map<Namespace, Long> quotas) {
+        return open(directory, durability, quotas, () -> null);
+    }
+
+    /**
+     * Likewise, for callers on event loops, which then write by themselves where there is nothing to wait for.
+     *
+     * @param eventLoop gives that of the calling thread, or null
+     */
+    public static LocalStore open(
+            Path directory,
+            Durability durability,
+            Map<Namespace, Long> quotas,
+            Supplier<@Nullable Executor> eventLoop) {
         Options options = Options.defaults().durability(durability);
+        boolean waits = durability == Durability.SYNC || !quotas.isEmpty(); // for a force, or while keys are counted
         return new LocalStore(
-                () -> openStore(directory, options), directory.resolveSibling("checkpoint"), options.clock(), quotas);
+                () -> openStore(directory, options),
+                directory.resolveSibling("checkpoint"),
+                options.clock(),
+                quotas,
+                waits ? () -> null : eventLoop);
     }
 
     /**
@@ -131,11 +150,20 @@ public final class LocalStore implements KeyValueService {
      * @param checkpoint where its checkpoint is taken
      */
     public LocalStore(Supplier<Stave> opener, Path checkpoint, InstantSource clock, Map<Namespace, Long> quotas) {
+        this(opener, checkpoint, clock, quotas, () -> null);
+    }
+
+    LocalStore(
+            Supplier<Stave> opener,
+            Path checkpoint,
+            InstantSource clock,
+            Map<Namespace, Long> quotas,
+            Supplier<@Nullable Executor> eventLoop) {
         this.checkpoint = checkpoint;
         this.clock = clock;
         this.workers = Executors.newFixedThreadPool(WORKERS, daemons("stave-worker-"));
         this.replica = new Replica(opener, this::append, workers, quotas);
-        this.log = new LocalLog(replica, watch, clock::millis, this::reopen);
+        this.log = new LocalLog(replica, watch, clock::millis, this::reopen, eventLoop);
         this.feed = new StoreFeed(replica::store, replica::version, workers);
         housekeeping.repeat("tidying up long values", COLLECT_SECONDS, this::collect);
         housekeeping.repeat("opening the store again", CHECK_SECONDS, this::reopenIfStopped);

@@ -4,6 +4,7 @@ import io.micrometer.core.instrument.Gauge;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.prometheusmetrics.PrometheusConfig;
 import io.micrometer.prometheusmetrics.PrometheusMeterRegistry;
+import io.netty.util.internal.ThreadExecutorMap;
 import io.stave.Durability;
 import io.stave.StoreHealth;
 import io.stave.backup.Restoration;
@@ -28,6 +29,7 @@ import io.stave.server.redis.commands.RedisCommands;
 import io.stave.server.redis.scripts.Scripts;
 import io.stave.service.KeyValueService;
 import io.vertx.core.AbstractVerticle;
+import io.vertx.core.Context;
 import io.vertx.core.DeploymentOptions;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
@@ -56,6 +58,7 @@ import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.jspecify.annotations.Nullable;
 
@@ -151,7 +154,7 @@ public final class Server implements AutoCloseable {
         }
         if (settings.join() == null && !NodeDirectory.isNode(data)) {
             requireNoLostNode(data);
-            return LocalStore.open(store, settings.durability(), settings.bytes());
+            return LocalStore.open(store, settings.durability(), settings.bytes(), Server::eventLoop);
         }
         if (settings.durability() != Durability.SYNC) {
             throw new StartException(
@@ -172,6 +175,10 @@ public final class Server implements AutoCloseable {
         } catch (IllegalArgumentException | IOException e) {
             throw new StartException(e.getMessage(), e);
         }
+    }
+
+    private static @Nullable Executor eventLoop() {
+        return Context.isOnEventLoopThread() ? ThreadExecutorMap.currentExecutor() : null;
     }
 
     private static void requireNoLostNode(Path data) {
