@@ -3,8 +3,11 @@ package io.stave.cluster.group;
 import com.alipay.sofa.jraft.Status;
 import com.alipay.sofa.jraft.core.NodeImpl;
 import com.alipay.sofa.jraft.entity.PeerId;
+import com.alipay.sofa.jraft.option.BootstrapOptions;
 import com.alipay.sofa.jraft.rpc.RpcRequests.RequestVoteRequest;
+import com.alipay.sofa.jraft.storage.LogManager;
 import com.google.protobuf.Message;
+import java.lang.reflect.Field;
 import java.util.Set;
 
 /**
@@ -53,6 +56,31 @@ final class JRaftInternals {
                 .setLastLogIndex(0)
                 .setPreVote(false)
                 .build());
+    }
+
+    /**
+     * Writes the first log and snapshot of a group. The engine's own method for that does not wait for the thread that
+     * writes the log, which then never ends.
+     */
+    static boolean bootstrap(BootstrapOptions options) throws InterruptedException {
+        NodeImpl node = new NodeImpl(options.getGroupId(), null);
+        boolean done = node.bootstrap(options);
+        node.shutdown();
+        node.join();
+        if (done) {
+            logOf(node).join();
+        }
+        return done;
+    }
+
+    private static LogManager logOf(NodeImpl node) {
+        try {
+            Field field = NodeImpl.class.getDeclaredField("logManager");
+            field.setAccessible(true);
+            return (LogManager) field.get(node);
+        } catch (ReflectiveOperationException e) {
+            throw new LinkageError("the Raft engine is of another version", e);
+        }
     }
 
     /** Changes after how long without a leader a running node stands for election. */

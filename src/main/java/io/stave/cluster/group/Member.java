@@ -1,7 +1,6 @@
 package io.stave.cluster.group;
 
 import com.alipay.sofa.jraft.Closure;
-import com.alipay.sofa.jraft.JRaftUtils;
 import com.alipay.sofa.jraft.RaftServiceFactory;
 import com.alipay.sofa.jraft.Status;
 import com.alipay.sofa.jraft.conf.Configuration;
@@ -116,7 +115,7 @@ public final class Member implements AutoCloseable {
         options.setLogUri("log");
         options.setRaftMetaUri(MemberOptions.votes(root));
         options.setSnapshotUri(MemberOptions.snapshots(root));
-        if (!JRaftUtils.bootstrap(options)) {
+        if (!JRaftInternals.bootstrap(options)) {
             throw new ServiceException(
                     Reason.UNAVAILABLE, GroupContext.title(context.number()) + " cannot be founded in " + root);
         }

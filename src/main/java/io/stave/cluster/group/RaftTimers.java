@@ -8,14 +8,13 @@ import com.alipay.sofa.jraft.util.timer.Timer;
 import java.util.concurrent.TimeUnit;
 
 /**
- * The timers of the Raft engine, which finds this class by its name in {@code META-INF/services}. Its own five wake up
- * a thousand times a second each, which takes an idle node a twentieth of a core; what they measure is a second or
- * more.
+ * The timers of the Raft engine, which finds this class by its name in {@code META-INF/services}. Its own timer for
+ * reads wakes up a thousand times a second, also on an idle node; what it measures is two seconds.
  */
 @SPI(priority = 100)
 public final class RaftTimers extends DefaultRaftTimerFactory {
 
-    private static final int TICK_MILLIS = 20;
+    private static final int TICK_MILLIS = 100;
     private static final int WHEEL = 512;
 
     /** For the engine. */

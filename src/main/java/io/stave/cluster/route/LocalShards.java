@@ -223,11 +223,12 @@ public final class LocalShards implements AutoCloseable {
     }
 
     private void after(long millis, Runnable task) {
-        CompletableFuture.delayedExecutor(millis, TimeUnit.MILLISECONDS).execute(() -> {
-            if (!closed) {
-                thread.execute(task);
-            }
-        });
+        CompletableFuture.delayedExecutor(millis, TimeUnit.MILLISECONDS, Runnable::run)
+                .execute(() -> {
+                    if (!closed) {
+                        thread.execute(task);
+                    }
+                });
     }
 
     private GroupContext context(int number, Path root, PeerId name) {

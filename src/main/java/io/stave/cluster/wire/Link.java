@@ -256,12 +256,9 @@ public final class Link extends SimpleChannelInboundHandler<ByteBuf> {
 
     /** Ends the connection, for the node does not answer. */
     void disconnect() {
-        boolean wasUp = isUp();
         isGivenUp = true;
         fail(new IOException(to + " does not answer"));
-        if (wasUp) {
-            var unused = ready.join().close();
-        }
+        var unused = ready.thenAccept(Channel::close);
     }
 
     /** Ends all that waits; whoever asks next gets another connection. */

@@ -8,10 +8,12 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.alipay.sofa.jraft.NodeManager;
 import com.alipay.sofa.jraft.RaftServiceFactory;
+import com.alipay.sofa.jraft.conf.Configuration;
 import com.alipay.sofa.jraft.core.NodeImpl;
 import com.alipay.sofa.jraft.core.State;
 import com.alipay.sofa.jraft.entity.PeerId;
 import com.alipay.sofa.jraft.entity.Task;
+import com.alipay.sofa.jraft.option.BootstrapOptions;
 import com.alipay.sofa.jraft.rpc.RpcRequests.RequestVoteResponse;
 import io.stave.Stave;
 import io.stave.cluster.machine.Machine;
@@ -23,6 +25,7 @@ import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -90,6 +93,25 @@ class JRaftInternalsTest {
         RequestVoteResponse answer = (RequestVoteResponse) JRaftInternals.raiseTerm(node, context, 1L << 32);
         assertEquals(1L << 32, answer.getTerm());
         assertEquals(State.STATE_FOLLOWER, node.getNodeState());
+    }
+
+    @Test
+    void foundingAGroupLeavesNoThread() throws Exception {
+        Set<Thread> before = Thread.getAllStackTraces().keySet();
+        BootstrapOptions options = new BootstrapOptions();
+        options.setGroupId("founded");
+        options.setGroupConf(new Configuration(List.of(SELF)));
+        options.setFsm(ReplicaMachine.founding(directory));
+        options.setServiceFactory(MemberOptions.storage(new RaftLog(log, 2)));
+        options.setLogUri("log");
+        options.setRaftMetaUri(directory.resolve("other-votes").toString());
+        assertTrue(JRaftInternals.bootstrap(options));
+        for (Thread thread : Thread.getAllStackTraces().keySet()) {
+            if (!before.contains(thread) && thread.getName().startsWith("JRaft-LogManager")) {
+                thread.join(TimeUnit.MINUTES.toMillis(1));
+                assertFalse(thread.isAlive());
+            }
+        }
     }
 
     @Test
