@@ -33,6 +33,11 @@ public class Run {
     /** How many steps pass between two looks at the clock; a power of two. */
     private static final int STEPS_BETWEEN_LOOKS = 1 << 10;
 
+    /** With a value of so many bytes a single step may take long, and far fewer may pass. */
+    private static final int LARGE_BYTES = 64 << 10;
+
+    private static final int STEPS_WITH_LARGE_VALUES = 1 << 3;
+
     private final Table globals;
     private final Memory memory;
     private final long began = System.nanoTime();
@@ -44,6 +49,7 @@ public class Run {
 
     private int depth;
     private long steps;
+    private int stepsBetweenLooks = STEPS_BETWEEN_LOOKS;
 
     /** The function that is running; null if none is. */
     @Nullable
@@ -104,7 +110,7 @@ public class Run {
 
     /** Counts a step, so that no script goes on for ever. */
     public final void step() {
-        if ((++steps & STEPS_BETWEEN_LOOKS - 1) == 0) {
+        if ((++steps & stepsBetweenLooks - 1) == 0) {
             look();
         }
     }
@@ -122,13 +128,16 @@ public class Run {
 
     /** Asks for memory before something is made that takes so many bytes. */
     public final void allocate(long bytes) {
+        if (bytes >= LARGE_BYTES) {
+            stepsBetweenLooks = STEPS_WITH_LARGE_VALUES;
+        }
         memory.ask(this, bytes);
     }
 
     /** Likewise for what a function of a library builds: nobody can reach that before the function returns it. */
     public final void build(long bytes) {
         building += bytes;
-        memory.ask(this, bytes);
+        allocate(bytes);
     }
 
     /** {@return how many bytes of memory it holds beside its values} */

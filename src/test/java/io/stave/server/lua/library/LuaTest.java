@@ -138,6 +138,12 @@ class LuaTest {
     }
 
     @Test
+    void aFewStepsWithLargeValuesDoNotPassTheTimeLimit() {
+        assertTrue(stopped("for i = 1, 20 do local s = ('x'):rep(1e5) end", 0, 64 << 20)
+                .contains("took longer"));
+    }
+
+    @Test
     void noScriptFillsTheMemory() {
         for (String script : List.of(
                 "local s = 'x' while true do s = s .. s end",
