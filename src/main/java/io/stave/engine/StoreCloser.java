@@ -17,6 +17,9 @@ public final class StoreCloser {
     /** Whether all background work has ended. Guarded by the lock. */
     private boolean ended;
 
+    /** When the close began, by {@link System#nanoTime}. Guarded by the lock. */
+    private long began;
+
     public StoreCloser(StoreComponents components) {
         this.components = components;
     }
@@ -38,6 +41,7 @@ public final class StoreCloser {
         }
         try {
             if (!ended) {
+                began = System.nanoTime();
                 components.closed = true;
                 endWork();
                 ended = true;
@@ -143,7 +147,7 @@ public final class StoreCloser {
     private void closeCleanly() {
         try {
             KeydirFile file = new KeydirFile(
-                    components.directory, components.keydir, components.segments.list(), System::nanoTime);
+                    components.directory, components.keydir, components.segments.list(), System::nanoTime, began);
             components.manifestEditor.closeCleanly(
                     components.writeQueue.lastSequence(),
                     generation -> file.leave(

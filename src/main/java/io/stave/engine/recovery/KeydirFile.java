@@ -43,12 +43,19 @@ public final class KeydirFile {
 
     private final StoreDirectory directory;
     private final LongSupplier nanos;
+    private final long began;
     private final StoreLog log;
     private final KeydirImage keydir;
     private final KeydirIndex index;
 
-    /** For a keydir and segments that nobody changes any more; {@code nanos} is a monotonic clock. */
-    public KeydirFile(StoreDirectory directory, Keydir keydir, List<Segment> segments, LongSupplier nanos) {
+    /**
+     * For a keydir and segments that nobody changes any more.
+     *
+     * @param nanos a monotonic clock
+     * @param began when the close began, by that clock
+     */
+    public KeydirFile(StoreDirectory directory, Keydir keydir, List<Segment> segments, LongSupplier nanos, long began) {
+        this.began = began;
         this.directory = directory;
         this.nanos = nanos;
         this.log = new StoreLog(directory.path());
@@ -109,7 +116,6 @@ public final class KeydirFile {
     private void writeParts(WritableFile file) throws IOException {
         ByteBuffer chunk = ByteBuffer.allocate((int) Math.min(CHUNK, index.fileLength() - index.header()));
         long position = index.header();
-        long began = nanos.getAsLong();
         for (int i = 0; i < index.parts(); i++) {
             if (nanos.getAsLong() - began > PATIENCE_NANOS && index.fileLength() > MOST_FORCED) {
                 throw new IOException("only " + position + " of its " + index.fileLength() + " bytes were written in "

@@ -392,7 +392,7 @@ class KeydirFileTest {
         SimulatedDirectory directory = new SimulatedDirectory();
         StoreId id = new StoreId(3, 4);
         CompactKeydir keydir = large(new KeydirMemory(directory, Runnable::run));
-        int checksum = new KeydirFile(directory, keydir, List.of(), () -> 0).write(id, 9);
+        int checksum = new KeydirFile(directory, keydir, List.of(), () -> 0, 0).write(id, 9);
         directory.forceNames();
         Manifest manifest = new Manifest(id, new StoreSecret(1, 2), 9, 1, 1, checksum, List.of(), List.of());
         for (boolean isKept : List.of(true, false)) {
@@ -413,7 +413,7 @@ class KeydirFileTest {
         CompactKeydir keydir = large(new KeydirMemory(directory, Runnable::run));
         AtomicLong now = new AtomicLong();
         KeydirFile file =
-                new KeydirFile(directory, keydir, List.of(), () -> now.addAndGet(KeydirFile.PATIENCE_NANOS / 100));
+                new KeydirFile(directory, keydir, List.of(), () -> now.addAndGet(KeydirFile.PATIENCE_NANOS / 100), 0);
         IOException late = assertThrows(IOException.class, () -> file.write(new StoreId(3, 4), 9));
         assertTrue(late.getMessage().endsWith("bytes were written in 5 s"), late.getMessage());
     }
@@ -436,7 +436,7 @@ class KeydirFileTest {
                 keydir.put(high, i, 7, i, 100, 0, previous);
             }
         }
-        int checksum = new KeydirFile(directory, keydir, List.of(), System::nanoTime).write(id, 9);
+        int checksum = new KeydirFile(directory, keydir, List.of(), System::nanoTime, System.nanoTime()).write(id, 9);
         Manifest manifest = new Manifest(id, new StoreSecret(1, 2), 9, 1, 1, checksum, List.of(), List.of());
         for (int threads = 1; threads <= 2; threads++) {
             KeydirMemory others = new KeydirMemory(directory, Runnable::run);
