@@ -27,8 +27,10 @@ final class ClusterBench implements AutoCloseable {
 
     private static final int NODES = 3;
     private static final int KEYS = 100_000;
-    private static final int WARM_UP_SECONDS = 30;
-    private static final int TURN_SECONDS = 5;
+    private static final int TURN_SECONDS = 3;
+    private static final int STEP_SECONDS = 5;
+    private static final int FIRST_STEPS = 12;
+    private static final int IDLE_SECONDS = 15;
     private static final int ETCD_CONNECTIONS = 4;
 
     private static final byte[] VALUE = Feed.VALUE.toByteArray();
@@ -53,8 +55,8 @@ final class ClusterBench implements AutoCloseable {
     private final Servers programs = new Servers();
     private final List<Integer> staves = new ArrayList<>();
     private final List<Integer> etcds = new ArrayList<>();
+    private final List<Process> nodes = new ArrayList<>();
     private final int turns;
-    private long idlePercent;
 
     private ClusterBench(int turns) throws IOException {
         this.turns = turns;
@@ -65,20 +67,20 @@ final class ClusterBench implements AutoCloseable {
         Servers.require("etcd");
         try (ClusterBench bench = new ClusterBench(words.isEmpty() ? 5 : Integer.parseInt(words.get(0)))) {
             bench.startStaves();
+            bench.firstMinute();
             bench.startEtcds();
             System.out.println("| work | Stave, k/s | etcd, k/s | Stave / etcd |\n|---|--:|--:|--:|");
             for (int clients : new int[] {1, 64, 256}) {
                 bench.compare(true, clients);
             }
             bench.compare(false, 64);
-            System.out.println("\nEach idle node of Stave takes " + bench.idlePercent + " % of a processor.");
+            bench.idle();
         }
     }
 
     private void startStaves() throws Exception {
         Path first = Path.of(programs.directory("node-0"));
         String word = Founding.found(first, "127.0.0.1:" + Servers.freePort());
-        List<Process> nodes = new ArrayList<>();
         for (int i = 0; i < NODES; i++) {
             int port = Servers.freePort();
             List<String> command = new ArrayList<>(List.of(
@@ -94,17 +96,26 @@ final class ClusterBench implements AutoCloseable {
                 TimeUnit.MILLISECONDS.sleep(100);
             }
         }
-        TimeUnit.SECONDS.sleep(WARM_UP_SECONDS); // what starting and compiling take is over by then
-        long before = processorNanos(nodes);
-        TimeUnit.SECONDS.sleep(WARM_UP_SECONDS);
-        idlePercent = (processorNanos(nodes) - before) / NODES * 100 / TimeUnit.SECONDS.toNanos(WARM_UP_SECONDS);
     }
 
-    private static long processorNanos(List<Process> processes) {
-        return processes.stream()
-                .mapToLong(process ->
-                        process.info().totalCpuDuration().orElseThrow().toNanos())
-                .sum();
+    /** Shows what a put costs while the nodes are being compiled, which also warms them up. */
+    private void firstMinute() throws InterruptedException {
+        System.out.println("| until second | puts, k/s | processor time of all nodes, ms a put |\n|--:|--:|--:|");
+        for (int step = 1; step <= FIRST_STEPS; step++) {
+            long before = Servers.processorNanos(nodes);
+            double rate = measure(staves, this::stave, true, 64, STEP_SECONDS);
+            double millis = (Servers.processorNanos(nodes) - before) / 1e6 / (rate * STEP_SECONDS);
+            System.out.printf(Locale.ROOT, "| %d | %.1f | %.2f |%n", step * STEP_SECONDS, rate / 1_000, millis);
+        }
+        System.out.println();
+    }
+
+    private void idle() throws InterruptedException {
+        TimeUnit.SECONDS.sleep(IDLE_SECONDS); // for merges and the compiler to end
+        long before = Servers.processorNanos(nodes);
+        TimeUnit.SECONDS.sleep(IDLE_SECONDS);
+        double share = (Servers.processorNanos(nodes) - before) / 1e9 / NODES / IDLE_SECONDS;
+        System.out.printf(Locale.ROOT, "%nEach idle node of Stave takes %.1f %% of a processor.%n", 100 * share);
     }
 
     private static boolean isWhole(ClusterClient cluster) {
@@ -131,11 +142,11 @@ final class ClusterBench implements AutoCloseable {
     private void compare(boolean put, int clients) throws Exception {
         double[] ours = new double[turns];
         double[] theirs = new double[turns];
-        double unusedWarmUp = measure(staves, this::stave, put, clients, WARM_UP_SECONDS);
+        double unusedWarmUp = measure(staves, this::stave, put, clients, 2 * STEP_SECONDS);
         double unusedToo = measure(etcds, this::etcd, put, clients, TURN_SECONDS);
         for (int turn = 0; turn < turns; turn++) {
-            ours[turn] = measure(staves, this::stave, put, clients, TURN_SECONDS);
-            theirs[turn] = measure(etcds, this::etcd, put, clients, TURN_SECONDS);
+            ours[turn] = turn(staves, this::stave, put, clients);
+            theirs[turn] = turn(etcds, this::etcd, put, clients);
         }
         double[] ratios = new double[turns];
         for (int turn = 0; turn < turns; turn++) {
@@ -143,13 +154,25 @@ final class ClusterBench implements AutoCloseable {
         }
         System.out.printf(
                 Locale.ROOT,
-                "| %s, %d client%s | %.1f | %.1f | %.1f |%n",
+                "| %s, %d client%s | %.2f | %.2f | %.2f |%n",
                 put ? "put of 100 B" : "linearizable get",
                 clients,
                 clients == 1 ? "" : "s",
                 ServerBench.median(ours) / 1_000,
                 ServerBench.median(theirs) / 1_000,
                 ServerBench.median(ratios));
+    }
+
+    /** A single client asks each node for the same time, so that it does not matter which one leads. */
+    private double turn(List<Integer> ports, Starter client, boolean put, int clients) throws InterruptedException {
+        if (clients > 1) {
+            return measure(ports, client, put, clients, TURN_SECONDS);
+        }
+        double sum = 0;
+        for (int port : ports) {
+            sum += measure(List.of(port), client, put, 1, TURN_SECONDS / NODES);
+        }
+        return sum / NODES;
     }
 
     /** Returns how many requests were answered in a second. */

@@ -20,19 +20,30 @@ import java.util.regex.Pattern;
 final class ServerBench {
 
     private static final int CONNECTIONS = 50;
+    private static final int MANY_CONNECTIONS = 200;
     private static final int HTTP_CONNECTIONS = 64;
     private static final int VALUE_BYTES = 100;
     private static final int HTTP_VALUE_BYTES = 1024;
     private static final int KEYS = 100_000;
     private static final int PIPELINED = 16;
     private static final int WARM_UP_SECONDS = 30;
-    private static final int TURN_SECONDS = 4;
+    private static final int TURN_SECONDS = 2;
     private static final long LARGE_BYTES = 2L << 30;
 
     /** {@code redis-benchmark} ends a work with a line like this. */
     private static final Pattern RATE = Pattern.compile("([\\d.]+) requests per second");
 
     private static final Pattern HTTP_RATE = Pattern.compile("Requests/sec:\\s+([\\d.]+)");
+
+    private record Work(String command, int clients, int pipelined) {
+        String title() {
+            return command.toUpperCase(Locale.ROOT) + ", " + clients + (clients == 1 ? " client" : " clients")
+                    + (pipelined == 1 ? "" : ", " + pipelined + " at a time");
+        }
+    }
+
+    private static final Work SET = new Work("set", CONNECTIONS, 1);
+    private static final Work GET = new Work("get", CONNECTIONS, 1);
 
     private final Servers programs = new Servers();
     private final int turns;
@@ -47,20 +58,28 @@ final class ServerBench {
         Servers.require("redis-server", "redis-benchmark", "wrk", "curl");
         ServerBench bench = new ServerBench(turns);
         try (Servers programs = bench.programs) {
-            System.out.println("| work | Stave, k/s | Redis, k/s | Stave / Redis |\n|---|--:|--:|--:|");
-            bench.compare("forced", "sync", "always");
-            bench.compare("not forced", "os", "no");
+            System.out.println(
+                    "| work | Stave, k/s | Redis, k/s | Stave / Redis | the same for processor time a request |\n|---|--:|--:|--:|--:|");
+            bench.compare("forced", "sync", "always", List.of(SET, new Work("set", CONNECTIONS, PIPELINED)));
+            List<Work> works = new ArrayList<>();
+            for (String command : List.of("set", "get")) {
+                for (int clients : new int[] {CONNECTIONS, 1, MANY_CONNECTIONS}) {
+                    works.add(new Work(command, clients, 1));
+                }
+                works.add(new Work(command, CONNECTIONS, PIPELINED));
+            }
+            bench.compare("not forced", "os", "no", works);
             bench.http();
         }
     }
 
-    private record Ports(int stave, int http, int redis) {}
+    private record Ports(int stave, int http, int redis, Process ours, Process theirs) {}
 
     private Ports start(String durability, String appendfsync) throws Exception {
         int stave = Servers.freePort();
         int http = Servers.freePort();
         int redis = Servers.freePort();
-        programs.startStave(
+        Process ours = programs.startStave(
                 "serve",
                 "--data",
                 programs.directory("stave-" + durability),
@@ -70,7 +89,7 @@ final class ServerBench {
                 "" + http,
                 "--durability",
                 durability);
-        programs.start(
+        Process theirs = programs.start(
                 "redis-server",
                 "--port",
                 "" + redis,
@@ -86,46 +105,49 @@ final class ServerBench {
                 appendfsync);
         Servers.awaitPort(stave);
         Servers.awaitPort(redis);
-        return new Ports(stave, http, redis);
+        return new Ports(stave, http, redis, ours, theirs);
     }
 
-    private void compare(String name, String durability, String appendfsync) throws Exception {
+    private void compare(String name, String durability, String appendfsync, List<Work> works) throws Exception {
         Ports servers = start(durability, appendfsync);
-        for (String work : List.of("set", "get")) {
-            for (int pipelined : new int[] {1, PIPELINED}) {
-                double[] staves = new double[turns];
-                double[] redises = new double[turns];
-                double warm = redis(servers.stave, work, pipelined, 20_000, WARM_UP_SECONDS / 2);
-                double warmRedis = redis(servers.redis, work, pipelined, 20_000, 2);
-                for (int turn = 0; turn < turns; turn++) {
-                    staves[turn] = redis(servers.stave, work, pipelined, warm, TURN_SECONDS);
-                    redises[turn] = redis(servers.redis, work, pipelined, warmRedis, TURN_SECONDS);
-                }
-                String how = pipelined == 1 ? "" : ", " + pipelined + " at a time";
-                print(work.toUpperCase(Locale.ROOT) + ", " + name + how, staves, redises);
+        double unusedWarmUp = redis(servers.stave, SET, 20_000, WARM_UP_SECONDS);
+        for (Work work : works) {
+            double[] staves = new double[turns];
+            double[] redises = new double[turns];
+            double[] costs = new double[turns];
+            double warm = redis(servers.stave, work, redis(servers.stave, work, 5_000, 1), TURN_SECONDS);
+            for (int turn = 0; turn < turns; turn++) {
+                long ours = Servers.processorNanos(List.of(servers.ours));
+                staves[turn] = redis(servers.stave, work, warm, TURN_SECONDS);
+                ours = Servers.processorNanos(List.of(servers.ours)) - ours;
+                long theirs = Servers.processorNanos(List.of(servers.theirs));
+                redises[turn] = redis(servers.redis, work, warm, TURN_SECONDS); // as many requests
+                costs[turn] = (double) ours / (Servers.processorNanos(List.of(servers.theirs)) - theirs);
             }
+            System.out.printf(
+                    Locale.ROOT, "%s %.1f |%n", row(work.title() + ", " + name, staves, redises), median(costs));
         }
         programs.stopAll();
     }
 
     /** Runs for about so many seconds if {@code rate} is what the server does; returns what it did. */
-    private double redis(int port, String work, int pipelined, double rate, int seconds) throws Exception {
-        long requests = Math.max(CONNECTIONS * (long) pipelined, (long) (rate * seconds));
+    private double redis(int port, Work work, double rate, int seconds) throws Exception {
+        long requests = Math.max(work.clients * (long) work.pipelined, (long) (rate * seconds));
         return rate(
                 RATE,
                 "redis-benchmark",
                 "-p",
                 "" + port,
                 "-t",
-                work,
+                work.command,
                 "-c",
-                "" + CONNECTIONS,
+                "" + work.clients,
                 "-d",
                 "" + VALUE_BYTES,
                 "-r",
                 "" + KEYS,
                 "-P",
-                "" + pipelined,
+                "" + work.pipelined,
                 "-n",
                 "" + requests);
     }
@@ -146,13 +168,13 @@ final class ServerBench {
         double[] gets = new double[turns];
         for (int turn = 0; turn < turns; turn++) {
             puts[turn] = wrk(TURN_SECONDS, "-s", put.toString(), url + "key");
-            sets[turn] = redis(servers.stave, "set", 1, 30_000, TURN_SECONDS);
+            sets[turn] = redis(servers.stave, SET, 30_000, TURN_SECONDS);
             httpGets[turn] = wrk(TURN_SECONDS, url + "key");
-            gets[turn] = redis(servers.stave, "get", 1, 50_000, TURN_SECONDS);
+            gets[turn] = redis(servers.stave, GET, 50_000, TURN_SECONDS);
         }
         System.out.println("\n| work | HTTP, k/s | Redis protocol, k/s | ratio |\n|---|--:|--:|--:|");
-        print("put of 1 KiB by HTTP, SET, forced", puts, sets);
-        print("get of 1 KiB by HTTP, GET", httpGets, gets);
+        System.out.println(row("put of 1 KiB by HTTP, SET, forced", puts, sets));
+        System.out.println(row("get of 1 KiB by HTTP, GET", httpGets, gets));
         large(url + "large");
         programs.stopAll();
     }
@@ -215,14 +237,14 @@ final class ServerBench {
         return said;
     }
 
-    private static void print(String work, double[] ours, double[] theirs) {
+    private static String row(String work, double[] ours, double[] theirs) {
         double[] ratios = new double[ours.length];
         for (int i = 0; i < ratios.length; i++) {
             ratios[i] = ours[i] / theirs[i];
         }
-        System.out.printf(
+        return String.format(
                 Locale.ROOT,
-                "| %s | %.0f | %.0f | %.2f |%n",
+                "| %s | %.0f | %.0f | %.2f |",
                 work,
                 median(ours) / 1_000,
                 median(theirs) / 1_000,

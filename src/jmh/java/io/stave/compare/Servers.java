@@ -53,6 +53,9 @@ final class Servers implements AutoCloseable {
     Process startStave(String... words) throws IOException {
         List<String> command = new ArrayList<>(List.of(
                 Path.of(System.getProperty("java.home"), "bin", "java").toString(),
+                "-XX:FreqInlineSize=50", // these three as the script 'stave' has them
+                "-XX:InlineSmallCode=500",
+                "-XX:MaxInlineLevel=6",
                 "-cp",
                 System.getProperty("java.class.path"),
                 "io.stave.server.Main"));
@@ -80,6 +83,14 @@ final class Servers implements AutoCloseable {
                 "--log-level=error"));
         command.addAll(Arrays.asList(more));
         return start(command.toArray(String[]::new));
+    }
+
+    /** How much processor time these have taken so far. */
+    static long processorNanos(List<Process> processes) {
+        return processes.stream()
+                .mapToLong(process ->
+                        process.info().totalCpuDuration().orElseThrow().toNanos())
+                .sum();
     }
 
     static int freePort() throws IOException {
