@@ -73,8 +73,8 @@ class LossTest extends TestNodes {
     @Test
     void aClusterFromABackupDoesNotKnowTheNodesOfTheOther() throws Exception {
         beginAnew();
-        Map<String, String> regions = new TreeMap<>(Map.of("10.0.0.1:7380:5", "us"));
-        run(0, new Put(Regions.KEY, new Regions(0, "us", "10.0.0.2:7380:6", regions).encode()));
+        Map<String, String> regions = new TreeMap<>(Map.of("127.0.0.1:1:5", "us"));
+        run(0, new Put(Regions.KEY, new Regions(0, "us", "127.0.0.2:1:6", regions).encode()));
         Path backup = nodes.get(0).checkpoint().join().directory();
         Path data = directory.resolve("restored");
         var unused = io.stave.Stave.restore(backup, data.resolve("store"));

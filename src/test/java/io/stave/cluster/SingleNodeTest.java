@@ -69,7 +69,7 @@ class SingleNodeTest extends TestNodes {
     }
 
     private static List<ShardState> led(long logTime) {
-        PeerId leader = new PeerId("10.0.0.2", 7380);
+        PeerId leader = new PeerId("127.0.0.2", 1);
         return List.of(new ShardState(
                 9, leader, true, 1, List.of(), List.of(), new LogId(), logTime, 0, 0, 0, "", false, new Result(0, "")));
     }
@@ -77,7 +77,7 @@ class SingleNodeTest extends TestNodes {
     /** Or a write that this node has taken alone would count as older than all others, and be refused. */
     @Test
     void aLeaderOfTheFirstReleaseDoesNotSayWhatTimeItIs() {
-        Endpoint node = new Endpoint("10.0.0.2", 7380);
+        Endpoint node = new Endpoint("127.0.0.2", 1);
         nodes.get(0).shards().replicas(Map.of(node, led(0)));
         assertEquals(0, nodes.get(0).shards().logTime(9));
         nodes.get(0).shards().replicas(Map.of(node, led(5_000)));
@@ -91,7 +91,7 @@ class SingleNodeTest extends TestNodes {
         divide(1);
         Shards shards = nodes.get(0).shards();
         long known = shards.version(2);
-        PeerId leader = new PeerId("10.0.0.2", 7380);
+        PeerId leader = new PeerId("127.0.0.2", 1);
         for (int slots : List.of(Slots.COUNT / 2, Slots.COUNT)) {
             ShardState said = new ShardState(
                     2,

@@ -55,8 +55,8 @@ class DivisionTest {
 
     /** Applies a command with its times as a leader gives them to the log. */
     private static Result apply(Replica replica, Command command) {
-        byte[] entry =
-                TransactionForm.encode(Transaction.of(command).at(replica.state().times(NOW)));
+        byte[] entry = TransactionForm.encode(
+                Transaction.of(command).at(replica.state().times(NOW)));
         TransactionForm.stamp(entry, NOW);
         Answer answer = replica.apply(replica.applied() + 1, ByteBuffer.wrap(entry));
         replica.commit();
