@@ -1,5 +1,6 @@
 package io.stave.compare;
 
+import redis.clients.jedis.exceptions.JedisException;
 import com.google.protobuf.ByteString;
 import io.stave.cluster.ClusterClient;
 import io.stave.cluster.Founding;
@@ -92,7 +93,7 @@ final class ClusterBench implements AutoCloseable {
             staves.add(port);
         }
         try (ClusterClient cluster = new ClusterClient(first)) {
-            while (!isWhole(cluster)) {
+            while (!isWhole(cluster) || !staves.stream().allMatch(ClusterBench::takesPuts)) {
                 TimeUnit.MILLISECONDS.sleep(100);
             }
         }
@@ -116,6 +117,14 @@ final class ClusterBench implements AutoCloseable {
         TimeUnit.SECONDS.sleep(IDLE_SECONDS);
         double share = (Servers.processorNanos(nodes) - before) / 1e9 / NODES / IDLE_SECONDS;
         System.out.printf(Locale.ROOT, "%nEach idle node of Stave takes %.1f %% of a processor.%n", 100 * share);
+    }
+
+    private static boolean takesPuts(int port) {
+        try (Jedis jedis = new Jedis("127.0.0.1", port)) {
+            return jedis.set("first", "put") != null;
+        } catch (JedisException e) {
+            return false; // it is still joining
+        }
     }
 
     private static boolean isWhole(ClusterClient cluster) {
