@@ -72,6 +72,9 @@ final class LocalLog implements Log {
     /** Whether an event loop writes in the place of the thread. */
     private boolean isLent;
 
+    /** For how long it has, batch after batch. */
+    private long lentNanos;
+
     private long sparedUntil = System.nanoTime();
     private boolean closed;
     private boolean suspended;
@@ -120,6 +123,7 @@ final class LocalLog implements Log {
             waitingBytes += request.bytes;
             waiting.add(request);
             if (idle) {
+                lentNanos = 0;
                 startWriting();
             }
         }
@@ -156,6 +160,7 @@ final class LocalLog implements Log {
 
     private synchronized void giveBack(boolean working, long nanos) {
         isLent = false;
+        lentNanos += nanos;
         stoppedByOthers |= !working;
         if (nanos > QUICK_NANOS) {
             sparedUntil = System.nanoTime() + SPARED_TIMES * nanos;
@@ -164,6 +169,9 @@ final class LocalLog implements Log {
             notifyAll();
         } else if (waiting.isEmpty()) {
             idle = true;
+        } else if (lentNanos > QUICK_NANOS) {
+            // A loop does the tasks of a whole second before it reads again, and other loops may keep it busy so long.
+            notifyAll();
         } else {
             startWriting();
         }

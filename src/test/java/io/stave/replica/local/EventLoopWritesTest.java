@@ -14,6 +14,8 @@ import io.stave.service.Command;
 import io.stave.service.Key;
 import io.stave.service.KeyValueService.Consistency;
 import io.stave.service.Namespace;
+import io.stave.service.ServiceException;
+import io.stave.service.ServiceException.Reason;
 import io.stave.service.Transaction;
 import io.stave.service.Transaction.Outcome;
 import java.io.IOException;
@@ -86,6 +88,42 @@ class EventLoopWritesTest {
         }
     }
 
+    /** A loop reads from none of its connections while it has tasks, and other loops may bring writes without end. */
+    @Test
+    void aLoopLeavesWritesThatKeepComingToTheThread() {
+        try (LocalStore store = open(Durability.OS, tasks::add)) {
+            for (int round = 0; round < 20; round++) { // At first all batches are slow, which also spares the loop.
+                AtomicBoolean more = new AtomicBoolean(true);
+                CompletableFuture<Boolean> ended = new CompletableFuture<>();
+                follow(lent(store), store, more, ended);
+                int turns = 0;
+                for (Runnable task = tasks.poll(); task != null; task = tasks.poll()) {
+                    more.set(++turns < 100);
+                    task.run();
+                }
+                more.set(false);
+                assertTrue(ended.join());
+                assertTrue(turns <= 11, turns + " turns");
+            }
+        }
+    }
+
+    /** Has a batch take a tenth of a millisecond at least, and another write arrive meanwhile. */
+    private static void follow(
+            CompletableFuture<Outcome> write, LocalStore store, AtomicBoolean more, CompletableFuture<Boolean> ended) {
+        var unused = write.whenComplete((outcome, failure) -> {
+            long until = System.nanoTime() + 100_000;
+            while (System.nanoTime() - until < 0) {
+                Thread.onSpinWait();
+            }
+            if (failure == null && more.get()) {
+                follow(add(store), store, more, ended);
+            } else {
+                ended.complete(failure == null);
+            }
+        });
+    }
+
     @Test
     void noLoopWaitsForAForce() {
         AtomicInteger asked = new AtomicInteger();
@@ -130,12 +168,18 @@ class EventLoopWritesTest {
         CompletableFuture<Outcome> write = lent(store);
         Thread closing = new Thread(store::close);
         closing.start();
-        while (!add(store).isCompletedExceptionally()) {
+        while (!isRefusedAsStopping(add(store))) {
             Thread.yield();
         }
         tasks.remove().run();
         closing.join();
         assertTrue(write.join().applied());
+    }
+
+    /** If the close is late, writes are refused before it, for too many wait. */
+    private static boolean isRefusedAsStopping(CompletableFuture<Outcome> write) {
+        Throwable failure = write.handle((outcome, thrown) -> thrown).getNow(null);
+        return failure instanceof ServiceException refusal && refusal.reason() == Reason.UNAVAILABLE;
     }
 
     @Test
