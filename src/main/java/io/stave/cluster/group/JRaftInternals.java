@@ -35,8 +35,20 @@ final class JRaftInternals {
      * fails, it keeps a lock for ever, and cannot even be stopped.
      */
     static boolean asksForTerm() {
-        return StackWalker.getInstance().walk(frames -> frames.limit(3)
-                .anyMatch(frame -> frame.getMethodName().equals("getTermFromLogStorage")));
+        return isCalledBy("getTermFromLogStorage", 4);
+    }
+
+    /**
+     * Whether the engine asks as a leader, to tell a follower the term of the entry before those that it sends. Only
+     * this caller keeps its lock on a failure, and it does nothing else with the term.
+     */
+    static boolean asksForFollower() {
+        return isCalledBy("fillCommonFields", 6);
+    }
+
+    private static boolean isCalledBy(String method, int depth) {
+        return StackWalker.getInstance().walk(frames -> frames.limit(depth)
+                .anyMatch(frame -> frame.getMethodName().equals(method)));
     }
 
     /**

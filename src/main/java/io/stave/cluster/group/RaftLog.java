@@ -54,6 +54,12 @@ public final class RaftLog implements LogStorage {
 
     private static final int DELETED_TOGETHER = 10_000;
 
+    /**
+     * What a leader tells followers of an unreadable entry whose term is not known. No entry has this term, so they
+     * refuse, and the leader goes back by one entry. It would take 0 for a log that was cut, and throw.
+     */
+    private static final long UNKNOWN_TERM = -1;
+
     private static final WriteOptions UNFORCED = WriteOptions.defaults().durability(Durability.OS);
 
     private final Stave store;
@@ -217,11 +223,11 @@ public final class RaftLog implements LogStorage {
             return encoded == null ? null : known.decode(encoded);
         } catch (StaveException e) {
             Map.Entry<Long, Long> term = terms.floorEntry(index);
-            if (term == null || !JRaftInternals.asksForTerm()) {
+            if (!JRaftInternals.asksForTerm() || (term == null && !JRaftInternals.asksForFollower())) {
                 throw new LogEntryCorruptedException("entry " + index + " cannot be read: " + e.getMessage(), e);
             }
             LogEntry empty = new LogEntry(EntryType.ENTRY_TYPE_UNKNOWN);
-            empty.setId(new LogId(index, term.getValue()));
+            empty.setId(new LogId(index, term == null ? UNKNOWN_TERM : term.getValue()));
             return empty;
         }
     }
