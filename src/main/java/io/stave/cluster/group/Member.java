@@ -287,6 +287,11 @@ public final class Member implements AutoCloseable {
         return entries.getLastLogIndex() - entries.getFirstLogIndex() + 1;
     }
 
+    /** The index of the last entry of the log, or of the snapshot that has taken its place. */
+    public long lastEntry() {
+        return entries.getLastLogIndex();
+    }
+
     /** The first entry that a node can still be sent; one that has less needs a snapshot. */
     public long firstEntry() {
         return entries.getFirstLogIndex();

@@ -216,7 +216,7 @@ public final class Members implements AutoCloseable {
         Map<String, PeerMemory.Log> logs = new HashMap<>();
         shards.allHere().forEach(shard -> {
             Member member = shard.member();
-            long last = member.firstEntry() + member.logEntries() - 1;
+            long last = member.lastEntry();
             logs.put(
                     shard.context().number() + "/" + member.self(),
                     new PeerMemory.Log(Math.min(last, member.applied()), last));

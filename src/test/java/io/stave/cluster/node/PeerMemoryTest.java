@@ -68,6 +68,17 @@ class PeerMemoryTest {
     }
 
     @Test
+    void aNodeThatJoinsAgainUnderANewNameMayCatchUp() throws IOException {
+        logs.put("1/" + A, new Log(9, 9));
+        assertEquals("", meet(openA(2, 20L, 10L)));
+        String name = "127.0.0.1:7380:3";
+        PeerMemory emptied = open("emptied", name, new Run(1, List.of(30L)), Map.of("1/" + name, new Log(3, 3)));
+        assertEquals("", emptied.hear(B, b.tell(A)), "what is meant for the former node at its address");
+        assertEquals("", b.hear(name, emptied.tell(B)));
+        assertEquals("", emptied.hear(B, b.tell(name)));
+    }
+
+    @Test
     void whatANodeRemembersIsThereAfterItsRestart() throws IOException {
         assertEquals("", meet(openA(2, 20L, 10L)));
         start();
