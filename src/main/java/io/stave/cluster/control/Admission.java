@@ -29,6 +29,7 @@ import java.util.Base64;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 import java.util.function.Supplier;
@@ -42,6 +43,9 @@ public final class Admission {
 
     /** A node that joins asks again after so long: it first gets all data. */
     private static final int ANSWER_SECONDS = 3;
+
+    private static final String MAY_LEAVE =
+            ". If the node is still joining, it may leave all the same; 'stave cluster status' shows that";
 
     private final Authority authority;
     private final Control control;
@@ -210,12 +214,28 @@ public final class Admission {
 
     private CompletableFuture<Struct> remove(Struct request) {
         PeerId removed = named(request);
-        Wishes.requireOthers(controller.state(), removed);
+        ClusterState state = controller.state();
+        // Refusals come before the record, which has a node leave that is still joining.
+        Wishes.requireOthers(state, removed);
+        if (state.map().isDivided()) {
+            var unused = Wishes.emptied(state.map().leaving(), removed, state.voters());
+        }
+        Executor workers = shards.home().context().node().workers();
         return new RunningCluster(shards, control)
                 .execute(GroupContext.HOME, Transaction.of(new Put(removal(removed), new byte[0])))
-                .thenComposeAsync(
-                        noted -> takeOut(removed, request),
-                        shards.home().context().node().workers());
+                .thenCompose(noted -> CompletableFuture.completedFuture(removed)
+                        .thenComposeAsync(node -> takeOut(node, request), workers)
+                        .exceptionallyCompose(failure -> CompletableFuture.failedFuture(mayLeave(failure))));
+    }
+
+    /**
+     * What is said of a removal that fails after its record was written. Deleting the record would not undo it: the
+     * node may have asked to be added meanwhile, which has begun its removal, and this node may lead no more.
+     */
+    public static ServiceException mayLeave(Throwable failure) {
+        ServiceException refusal = RemoteShard.refusal(failure);
+        String why = String.valueOf(refusal.getMessage());
+        return why.endsWith(MAY_LEAVE) ? refusal : new ServiceException(refusal.reason(), why + MAY_LEAVE);
     }
 
     /** This record says that a node is to leave. One that has not noted yet that it is in would ask again. */
