@@ -262,7 +262,7 @@ class LossTest extends TestNodes {
         assertEquals(1, once(0, new Add(key("k"), 1)));
     }
 
-    /** A node that has not reached a leader for long does not let a write wait for the election. */
+    /** On a busy machine an election may take longer than a write waits. */
     private void awaitReady(int node) {
         until(() -> nodes.get(node).health().ready());
     }

@@ -103,7 +103,7 @@ public final class Recovery {
 
     private CompletableFuture<Struct> recover(Struct request) {
         membership.requireNotRemoved();
-        boolean isLed = !home.contact().isLost();
+        boolean isLed = !home.contact().isSilent();
         if (isLed && !hasLostShard()) {
             throw refusal("a node leads the cluster, or did some seconds ago: it needs no recovery");
         }
@@ -280,6 +280,7 @@ public final class Recovery {
             throw refusal("this node cannot go on: " + e.getMessage());
         }
         home.context().node().epoch().set(epoch);
+        home.context().node().handOffs().expectLeaders();
         members.forget();
         shards.begin();
         LogId last = home.supervisor().isStopped()

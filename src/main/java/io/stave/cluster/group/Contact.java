@@ -29,6 +29,9 @@ public final class Contact {
     private volatile boolean isWatched;
     private volatile long heard;
 
+    /** When the cluster last went on without lost nodes. */
+    private volatile long recovered;
+
     /**
      * Creates it.
      *
@@ -39,6 +42,7 @@ public final class Contact {
         this.nanos = nanos;
         this.always = always;
         this.wanted = now() - WANTED_NANOS;
+        this.recovered = wanted;
     }
 
     public long now() {
@@ -64,6 +68,11 @@ public final class Contact {
         heard = asked;
     }
 
+    /** Has requests wait as if the silence began now. The doubt stays, for nothing was heard. */
+    void expectLeader() {
+        recovered = now();
+    }
+
     private long silentNanos() {
         return isWatched && isWanted() ? now() - heard : 0;
     }
@@ -75,7 +84,8 @@ public final class Contact {
 
     /** For how many milliseconds to wait for an answer: not for long if there has been none for long. */
     public int patienceMillis() {
-        return silentMillis() < PATIENCE_MILLIS ? PATIENCE_MILLIS : SHORT_PATIENCE_MILLIS;
+        long millis = Math.min(silentMillis(), TimeUnit.NANOSECONDS.toMillis(now() - recovered));
+        return millis < PATIENCE_MILLIS ? PATIENCE_MILLIS : SHORT_PATIENCE_MILLIS;
     }
 
     /** Somebody has waited in vain, so that the next ones want to know before. */
@@ -88,9 +98,14 @@ public final class Contact {
         return silentNanos() > DOUBT_NANOS;
     }
 
+    /** Whether the group has not answered for longer than an election takes. */
+    public boolean isSilent() {
+        return silentNanos() > LOST_NANOS;
+    }
+
     /** Whether the group cannot be reached, and is not waited for. */
     public boolean isLost() {
         wanted = now();
-        return silentNanos() > LOST_NANOS;
+        return isSilent() && now() - recovered > LOST_NANOS;
     }
 }

@@ -57,6 +57,11 @@ public final class HandOffWatch {
         return contacts.computeIfAbsent(group, number -> new Contact(nanos, number == GroupContext.HOME));
     }
 
+    /** Has requests wait for elections again, for the cluster goes on without lost nodes. */
+    public void expectLeaders() {
+        contacts.values().forEach(Contact::expectLeader);
+    }
+
     /** Says whether all nodes know hand-offs. */
     public void known(boolean byAll) {
         isKnown = byAll;

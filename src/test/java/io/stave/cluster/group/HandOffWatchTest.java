@@ -77,4 +77,25 @@ class HandOffWatchTest {
             assertTrue(watch.isCalm());
         }
     }
+
+    @Test
+    void afterARecoveryRequestsWaitForTheElection() {
+        try (HandOffStore store = new HandOffStore(directory.resolve("store"))) {
+            HandOffWatch watch = new HandOffWatch(this::nanos, store);
+            Contact home = watch.contact(GroupContext.HOME);
+            assertTrue(home.isDue());
+            seconds += 40;
+            assertEquals(2_000, home.patienceMillis());
+            assertTrue(home.isLost());
+            watch.expectLeaders();
+            assertEquals(10_000, home.patienceMillis());
+            assertFalse(home.isLost());
+            assertTrue(home.isInDoubt(), "the node knows no more of the log than before");
+            assertTrue(home.isSilent(), "a recovery that has failed can be repeated at once");
+            seconds += 7;
+            assertTrue(home.isLost(), "nobody was elected");
+            seconds += 4;
+            assertEquals(2_000, home.patienceMillis());
+        }
+    }
 }
