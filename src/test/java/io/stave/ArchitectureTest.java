@@ -62,7 +62,7 @@ class ArchitectureTest {
             Map.entry("cache", Set.of()),
             Map.entry("spring", Set.of("metrics")),
             Map.entry("service", Set.of()),
-            // To make place for a checkpoint where that of another store lies.
+            // To make place for a checkpoint where that of another store lies, and to keep expired values in files.
             Map.entry("replica", Set.of("service", "replica.form", "replica.feed", "io")),
             Map.entry("replica.form", Set.of("service")),
             Map.entry("replica.feed", Set.of("service")),

@@ -8,6 +8,7 @@ import io.stave.Options;
 import io.stave.Stave;
 import io.stave.StaveException;
 import io.stave.StoreListener;
+import io.stave.io.RetainingClock;
 import io.stave.replica.feed.KeyChange;
 import io.stave.replica.form.Answer;
 import io.stave.replica.form.TransactionForm;
@@ -16,6 +17,7 @@ import io.stave.service.Key;
 import io.stave.service.KeyValueService;
 import io.stave.service.KeyValueService.Upload;
 import io.stave.service.Namespace;
+import io.stave.service.Offspring;
 import io.stave.service.ServiceException;
 import io.stave.service.ServiceException.Reason;
 import io.stave.service.Slots;
@@ -67,7 +69,18 @@ public final class Replica extends ReplicaReads implements AutoCloseable {
     private volatile Stave store;
     private volatile ReplicaState state = ReplicaState.NONE;
 
-    private final InstantSource clock = new InstantSource() {
+    /**
+     * The time of the earliest {@link Offspring}. Its log goes on from there and may keep a key from expiring, so a
+     * replica that is made late needs all keys that were alive then.
+     */
+    private volatile long dividedAt = Long.MAX_VALUE;
+
+    private final InstantSource clock = new RetainingClock() {
+        @Override
+        public long retainsAfter() {
+            return dividedAt;
+        }
+
         @Override
         public Instant instant() {
             return Instant.ofEpochMilli(time());
@@ -144,12 +157,17 @@ public final class Replica extends ReplicaReads implements AutoCloseable {
             if (found.index() == 0 && opened.stats().keys() > 0) {
                 throw new ServiceException(Reason.DAMAGED, "its store is no replica's");
             }
+            dividedAt = earliestDivision(opened);
             state = found;
             return opened;
         } catch (RuntimeException e) {
             opened.close();
             throw e;
         }
+    }
+
+    private static long earliestDivision(Stave store) {
+        return offspring(store).stream().mapToLong(Offspring::time).min().orElse(Long.MAX_VALUE);
     }
 
     private Stave openStore() {
@@ -347,6 +365,9 @@ public final class Replica extends ReplicaReads implements AutoCloseable {
         }
         if (done.hasChunks()) {
             longValues.expect();
+        }
+        if (hasIndex && done.writes().stream().anyMatch(write -> Offspring.isKey(write.key))) {
+            dividedAt = earliestDivision(store); // before the clock of the store goes on
         }
         long before = state.version();
         state = reached;

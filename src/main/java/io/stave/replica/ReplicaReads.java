@@ -114,24 +114,22 @@ abstract class ReplicaReads {
 
     /** {@return the groups that have got slots of this one, and may still have to be made from its data} */
     public List<Offspring> offspring() {
-        return read(() -> {
-            byte[] prefix = Key.ofServers(Offspring.PREFIX).stored();
-            List<Offspring> all = new ArrayList<>();
-            try (Range.Cursor<Entry> records = store().prefix(prefix).entries()) {
-                while (records.hasNext()) {
-                    Entry record = records.next();
-                    String group = new String(
-                            record.key(),
-                            prefix.length,
-                            record.key().length - prefix.length,
-                            StandardCharsets.US_ASCII);
-                    all.add(Offspring.decode(
-                            Integer.parseInt(group),
-                            StoredForm.decode(ByteBuffer.wrap(record.value()), record.version())));
-                }
+        return read(() -> offspring(store()));
+    }
+
+    static List<Offspring> offspring(Stave store) {
+        byte[] prefix = Key.ofServers(Offspring.PREFIX).stored();
+        List<Offspring> all = new ArrayList<>();
+        try (Range.Cursor<Entry> records = store.prefix(prefix).entries()) {
+            while (records.hasNext()) {
+                Entry record = records.next();
+                String group = new String(
+                        record.key(), prefix.length, record.key().length - prefix.length, StandardCharsets.US_ASCII);
+                all.add(Offspring.decode(
+                        Integer.parseInt(group), StoredForm.decode(ByteBuffer.wrap(record.value()), record.version())));
             }
-            return all;
-        });
+        }
+        return all;
     }
 
     /**

@@ -24,12 +24,19 @@ public record Offspring(
     /** What the keys of the records begin with. */
     public static final String PREFIX = "offspring/";
 
+    private static final byte[] STORED_PREFIX = Key.ofServers(PREFIX).stored();
+
     /** Comes before what the group inherits, where the record says that. No name begins with this byte. */
     private static final byte INHERITS = 0;
 
     /** {@return the key of the record about a group} */
     public static Key key(int group) {
         return Key.ofServers(PREFIX + group);
+    }
+
+    /** {@return whether a key is that of such a record} */
+    public static boolean isKey(Key key) {
+        return key.isOfService() && key.startsWith(STORED_PREFIX);
     }
 
     /** {@return the index behind which its log begins} */

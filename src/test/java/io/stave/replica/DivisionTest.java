@@ -21,6 +21,7 @@ import io.stave.service.Result;
 import io.stave.service.Slots;
 import io.stave.service.Times;
 import io.stave.service.Transaction;
+import io.stave.service.Value;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.HexFormat;
@@ -61,6 +62,13 @@ class DivisionTest {
         Answer answer = replica.apply(replica.applied() + 1, ByteBuffer.wrap(entry));
         replica.commit();
         return answer.get().result();
+    }
+
+    private static void tick(Replica replica, long time) {
+        byte[] entry = TransactionForm.encode(new Transaction(List.of(), List.of(), false, null));
+        TransactionForm.stamp(entry, time);
+        Answer unused = replica.apply(replica.applied() + 1, ByteBuffer.wrap(entry));
+        replica.commit();
     }
 
     /** Writes the key as a leader does after so many recoveries, and returns its version. */
@@ -139,6 +147,51 @@ class DivisionTest {
                 assertEquals(divided.version(), child.applied());
                 assertNull(child.get(RaiseVersions.KEY));
                 assertNull(child.get(Times.BEHIND));
+            }
+        }
+    }
+
+    @Test
+    void aLateReplicaHasAKeyThatTheNewShardHasKeptFromExpiring() {
+        try (Replica parent = open("parent")) {
+            apply(parent, new Put(KEY, new byte[1], null, NOW + 1_000, Condition.NONE, false));
+            apply(parent, DIVIDE);
+            try (Replica early = child(parent, "early")) {
+                tick(parent, NOW + 2_000);
+                try (Replica unmerged = child(parent, "unmerged")) {
+                    assertEquals(early.digest(), unmerged.digest(), "expiry alone loses nothing");
+                }
+                var unusedReport = parent.store().merge();
+                try (Replica late = child(parent, "late")) {
+                    Command persist = new SetExpiry(KEY, Value.NEVER, SetExpiry.When.ALWAYS);
+                    assertEquals(
+                            apply(early, persist).status(), apply(late, persist).status());
+                    assertEquals(early.digest(), late.digest());
+                }
+            }
+        }
+    }
+
+    @Test
+    void aParentKeepsExpiredKeysThroughARestartUntilAllReplicasAreMade() {
+        try (Replica parent = open("parent")) {
+            apply(parent, new Put(KEY, new byte[1], null, NOW + 1_000, Condition.NONE, false));
+            apply(parent, DIVIDE);
+            tick(parent, NOW + 2_000);
+        }
+        try (Replica parent = open("parent")) {
+            var unusedReport = parent.store().merge();
+            assertNull(parent.store().get(KEY.stored()), "readers of the parent do not see what is kept");
+            try (Replica late = child(parent, "late")) {
+                assertNotNull(late.get(KEY));
+            }
+            Offspring made = parent.offspring().get(0);
+            apply(parent, new Command.Delete(Offspring.key(made.group())));
+            var unusedToo = parent.store().merge();
+            var unusedCopy = parent.checkpoint(directory.resolve("copy"));
+            ReplicaState.inherit(directory.resolve("copy"), made);
+            try (Replica copy = open("copy")) {
+                assertNull(copy.get(KEY), "merges drop the key again");
             }
         }
     }

@@ -1,6 +1,7 @@
 package io.stave.engine.common;
 
 import io.stave.WriteOptions;
+import io.stave.io.RetainingClock;
 import io.stave.segment.RecordFormat;
 import java.time.Clock;
 import java.time.Duration;
@@ -16,7 +17,7 @@ import org.jspecify.annotations.Nullable;
  * <p>There are two times. {@link #now()} is what the clock says, and decides what readers see; if it is wrong it can be
  * corrected, and nothing is lost. {@link #forDropping()} decides what is dropped for good. It does not follow a system
  * clock that is set ahead: it is never later than the time at the open plus the time that has passed since. A clock of
- * the user is always believed.
+ * the user is always believed, and a {@link RetainingClock} may hold the dropping back.
  */
 public final class ExpiryClock {
 
@@ -68,6 +69,9 @@ public final class ExpiryClock {
     /** The time that decides whether values may be dropped; never later than {@link #now()}. */
     public long forDropping() {
         long now = now();
+        if (clock instanceof RetainingClock retaining) {
+            return Math.min(now, retaining.retainsAfter()); // read second, for it is lowered before the time goes on
+        }
         return guarded
                 ? Math.min(now, openedMillis + TimeUnit.NANOSECONDS.toMillis(nanos.getAsLong() - openedNanos))
                 : now;
