@@ -111,11 +111,8 @@ public record Due(Key key, long timeOfDay, long ofLog) {
         try (Range.Cursor<Entry> records = store.prefix(BEGINNING).after(after).entries()) {
             for (int count = 1; records.hasNext(); count++) {
                 Entry record = records.next();
-                Due due = decode(record);
-                Transaction change = due.follow(Round.read(store, due.key), times);
-                if (change != null) {
-                    changes.add(change);
-                }
+                Value value = StoredForm.decode(ByteBuffer.wrap(record.value()), record.version());
+                correct(store, Key.ofStored(record.key()), value, times, changes);
                 if (count == TOGETHER) {
                     return new Corrections(changes, record.key());
                 }
@@ -124,21 +121,38 @@ public record Due(Key key, long timeOfDay, long ofLog) {
         return new Corrections(changes, null);
     }
 
-    private static Due decode(Entry record) {
-        ByteBuffer times = ByteBuffer.wrap(StoredForm.decode(ByteBuffer.wrap(record.value()), record.version())
-                .bytes());
-        return new Due(Key.ofStored(record.key()).subject(), times.getLong(), times.getLong());
+    /** Corrects the keys of the records that a transaction has put. */
+    static List<Transaction> corrections(Stave store, Transaction remembered, Times times) {
+        List<Transaction> changes = new ArrayList<>();
+        for (Command put : remembered.commands()) {
+            Value record = Round.read(store, put.key());
+            if (record != null) {
+                correct(store, put.key(), record, times, changes);
+            }
+        }
+        return changes;
+    }
+
+    private static void correct(Stave store, Key place, Value record, Times times, List<Transaction> changes) {
+        ByteBuffer fields = ByteBuffer.wrap(record.bytes());
+        Due due = new Due(place.subject(), fields.getLong(), fields.getLong());
+        Transaction change = due.follow(Round.read(store, due.key), record.version(), times);
+        if (change != null) {
+            changes.add(change);
+        }
     }
 
     /**
      * {@return what gives the key its expiry again; null if that is right}
      *
      * @param value of the key, as the log has it; null if there is none
+     * @param version of this record
      */
     @Nullable
-    Transaction follow(@Nullable Value value, Times times) {
+    Transaction follow(@Nullable Value value, long version, Times times) {
         if (value == null || value.expiry() != ofLog) {
-            return Transaction.of(new Command.Delete(key.due())); // Somebody has changed it since.
+            // Somebody has changed the key since. The record of that write may be on its way, and has to stay.
+            return Transaction.of(new Command.Delete(key.due(), Condition.version(version), false));
         }
         return Math.abs(times.of(timeOfDay) - ofLog) <= TOLERANCE_MILLIS
                 ? null

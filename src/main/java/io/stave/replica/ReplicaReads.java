@@ -145,6 +145,11 @@ abstract class ReplicaReads {
         });
     }
 
+    /** {@return the same for the keys of some records, which {@link Due#remember} has put} */
+    public List<Transaction> correct(long ofLog, Transaction remembered) {
+        return read(() -> Due.corrections(store(), remembered, state().times(ofLog)));
+    }
+
     /** {@return the value of a key as it is on this node, or null} */
     public @Nullable Value get(Key key) {
         return read(() -> {

@@ -65,10 +65,10 @@ class LogTimeTest {
         Due due = new Due(KEY, 9_000, 5_000);
         Times corrected = new Times(1_000, 1_000);
         Value same = Value.of(new byte[1], null, 1, 5_000, 7);
-        assertEquals(KEY, due.follow(same, corrected).commands().get(0).key());
+        assertEquals(KEY, due.follow(same, 9, corrected).commands().get(0).key());
         Value stays = Value.of(new byte[1], null, 1, Value.NEVER, 8);
-        assertEquals(
-                List.of(new Delete(KEY.due())), due.follow(stays, corrected).commands());
+        Delete forget = (Delete) due.follow(stays, 9, corrected).commands().get(0);
+        assertEquals(KEY.due(), forget.key());
     }
 
     /** There may be millions, for which there would be no memory at a time. */

@@ -75,7 +75,7 @@ final class Appender {
                         return null;
                     }
                     if (timed != transaction && context.node().forms().has(Forms.LIFETIMES)) {
-                        remember(Due.remember(transaction, answer, times));
+                        remember(Due.remember(transaction, answer, times), times);
                     }
                     return replica.state().timeOfDay(answer, transaction);
                 });
@@ -107,9 +107,22 @@ final class Appender {
     }
 
     /** Has the log remember which keys expire at a time of day. If that fails, they expire by the log's own time. */
-    private void remember(@Nullable Transaction due) {
-        if (due != null) {
-            var unused = append(TransactionForm.encode(due), due);
+    private void remember(@Nullable Transaction due, Times times) {
+        if (due == null) {
+            return;
+        }
+        var unused = append(TransactionForm.encode(due), due).thenRun(() -> {
+            // The leader corrects all keys once when the time of day changes, and may have missed these records.
+            if (replica.state().behind() != times.behind()) {
+                var unusedToo = CompletableFuture.runAsync(
+                        () -> correct(due), context.node().workers());
+            }
+        });
+    }
+
+    private void correct(Transaction due) {
+        for (Transaction change : replica.correct(context.clock().millis(), due)) {
+            var unused = append(TransactionForm.encode(change), change);
         }
     }
 }
