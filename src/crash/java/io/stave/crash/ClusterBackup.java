@@ -2,59 +2,128 @@ package io.stave.crash;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import io.stave.Stave;
+import io.stave.backup.BackupException;
+import io.stave.backup.Repository;
 import io.stave.crash.KeyHistory.Kind;
 import io.stave.crash.KeyHistory.Operation;
+import io.stave.crash.TestCluster.Deed;
 import io.stave.replica.Replica;
+import io.stave.server.Main;
+import io.stave.server.run.CheckpointSocket;
 import io.stave.service.Key;
 import io.stave.service.Namespace;
 import io.stave.service.Value;
 import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.FutureTask;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
-/** A backup that a node has taken while clients wrote: it has what the keys had at one point in time meanwhile. */
-final class ClusterBackup implements AutoCloseable {
+/**
+ * Judges a backup that was taken while clients wrote: each key has what it had at some time meanwhile, and transactions
+ * are whole. Shards are copied at different moments, so keys that are not written together are not compared.
+ */
+final class ClusterBackup {
 
-    private final Path copy;
-    private final Replica data;
+    /** Nobody is promised that a backup is made or restored in time, so one that takes longer is left unjudged. */
+    private static final int PATIENCE_SECONDS = 20;
 
-    /**
-     * Restores it.
-     *
-     * @param copy takes the restored store, and is deleted in the end
-     */
-    ClusterBackup(Path checkpoint, Path copy) {
-        this.copy = copy;
-        var unused = Stave.restore(checkpoint, copy);
-        this.data = new Replica(copy, transaction -> new CompletableFuture<>(), Runnable::run);
+    private ClusterBackup() {}
+
+    /** Has a node make a backup of all shards, restores it, and adds what it has to the histories. */
+    static void ofShards(TestCluster cluster, TestNode node, List<KeyHistory> histories)
+            throws IOException, InterruptedException {
+        Path place = Files.createTempDirectory(node.directory, "backup");
+        Path target = place.resolve("target");
+        long start = System.nanoTime();
+        if (!isMade(node, target)) {
+            return; // The nodes may still write there, so it stays as long as the cluster.
+        }
+        long end = System.nanoTime();
+        Path data = place.resolve("restored");
+        List<String> arguments = List.of("backup", "restore", target.toString(), "--data", data.toString());
+        try (Jvm restore = Jvm.start(Main.class, List.of(), arguments)) {
+            long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(PATIENCE_SECONDS);
+            while (restore.isAlive()) {
+                if (System.nanoTime() > deadline) {
+                    return;
+                }
+                TimeUnit.MILLISECONDS.sleep(50);
+            }
+            if (restore.join() == 0) {
+                read(data.resolve("store"), histories, start, end);
+                cluster.did(Deed.BACKUP_OF_SHARDS);
+            } else if (cluster.spoilt() == TestCluster.NOBODY) { // else a damaged disk may have given a part
+                throw new AssertionError("the backup in " + target + " cannot be restored:\n" + restore.output());
+            }
+        }
+        try {
+            Scratch.deleteAll(place);
+        } catch (IOException | UncheckedIOException e) {
+            // A node has just tidied up there; the rest goes with the cluster.
+        }
     }
 
-    /** Adds what it has to the histories, as reads that happened between a start and an end. */
-    void addTo(List<KeyHistory> histories, long start, long end) {
+    /** Asks as {@code stave backup create} does, but never reads the node's disk, whose power may be cut meanwhile. */
+    private static boolean isMade(TestNode node, Path target) throws InterruptedException {
+        FutureTask<Boolean> backup = new FutureTask<>(() -> {
+            try (Repository repository = Repository.open(target.toString(), true)) {
+                if (!CheckpointSocket.isSpread(node.data())) {
+                    return false;
+                }
+                var unused = CheckpointSocket.back(node.data(), repository, Duration.ZERO, (done, total) -> {});
+                return true;
+            } catch (BackupException e) {
+                return false; // Any fault may prevent it.
+            }
+        });
+        new Thread(backup, "backup").start();
+        try {
+            return backup.get(PATIENCE_SECONDS, TimeUnit.SECONDS);
+        } catch (TimeoutException e) {
+            backup.cancel(true);
+            return false;
+        } catch (ExecutionException e) {
+            throw new AssertionError("a backup has neither succeeded nor been refused", e);
+        }
+    }
+
+    /** Adds what a restored store has to the histories, and deletes the store. */
+    static void read(Path store, List<KeyHistory> histories, long start, long end) throws IOException {
+        try (Replica data = new Replica(store, transaction -> new CompletableFuture<>(), Runnable::run)) {
+            addTo(histories, key -> data.get(Key.of(Namespace.DEFAULT, key.getBytes(UTF_8))), start, end);
+        } finally {
+            Scratch.deleteAll(store);
+        }
+    }
+
+    /** Adds what a backup has to the histories, as reads that happened between a start and an end. */
+    static void addTo(List<KeyHistory> histories, Function<String, @Nullable Value> backup, long start, long end) {
         for (KeyHistory history : histories) {
             String key = history.key();
             List<String> halves = KeyReader.halves(key);
-            Long value = halves.isEmpty() ? number(get(key), key.contains("count")) : pair(halves);
+            Long value = halves.isEmpty() ? number(backup.apply(key), key.contains("count")) : pair(halves, backup);
             if (value != null) {
                 history.add(new Operation(Kind.READ, 0, value, start, end, "backup", false));
             }
         }
     }
 
-    private Long pair(List<String> halves) {
-        Long one = number(get(halves.get(0)), true);
-        Long other = number(get(halves.get(1)), true);
+    private static Long pair(List<String> halves, Function<String, @Nullable Value> backup) {
+        Long one = number(backup.apply(halves.get(0)), true);
+        Long other = number(backup.apply(halves.get(1)), true);
         if (one == null || !one.equals(other)) {
             throw new AssertionError("the backup has half of a transaction: " + one + " and " + other);
         }
         return one;
-    }
-
-    private @Nullable Value get(String key) {
-        return data.get(Key.of(Namespace.DEFAULT, key.getBytes(UTF_8)));
     }
 
     /** Null if the value is a long one, which is left out. */
@@ -67,11 +136,5 @@ final class ClusterBackup implements AutoCloseable {
                 : counts
                         ? (Long) Long.parseLong(new String(value.bytes(), UTF_8))
                         : ClusterClients.value(value.bytes());
-    }
-
-    @Override
-    public void close() throws IOException {
-        data.close();
-        Scratch.deleteAll(copy);
     }
 }

@@ -367,7 +367,7 @@ final class ClusterClients implements AutoCloseable {
                     found++;
                 }
                 if (found == keys.size()) {
-                    plain.check(at.web(), deadline - System.nanoTime());
+                    plain.check(at.web(), cluster.probes::refusedHandOffs, deadline - System.nanoTime());
                     plainToo = true;
                 }
             } catch (AssertionError e) { // which is a finding, and not the end

@@ -71,7 +71,7 @@ enum ClusterFault {
             int node = random.nextInt(TestCluster.NODES);
             String key = "handed-off-" + random.nextInt(Integer.MAX_VALUE);
             cluster.isolate(node);
-            cluster.handOff(node, key);
+            cluster.await(() -> cluster.probes.handsOff(node, key));
             if (random.nextBoolean()) {
                 cluster.kill(node);
             }

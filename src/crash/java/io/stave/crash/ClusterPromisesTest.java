@@ -12,13 +12,19 @@ import io.stave.crash.KeyHistory.Operation;
 import io.stave.crash.PlainWrites.Fate;
 import io.stave.crash.ServerConnection.Answer;
 import io.stave.crash.ServerConnection.Request;
+import io.stave.service.Value;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
+import java.util.NavigableSet;
+import java.util.Set;
+import java.util.TreeSet;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Predicate;
+import java.util.function.Supplier;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.function.Executable;
 
@@ -117,10 +123,66 @@ class ClusterPromisesTest {
         assertTrue(Fate.SOON_THERE.holds(true) && Fate.SOON_ABSENT.holds(false) && Fate.UNKNOWN.holds(false));
         assertFalse(Fate.THERE.holds(false) || Fate.ABSENT.holds(true) || Fate.SOON_ABSENT.holds(true));
         assertFalse(Fate.THERE.mayWait() || Fate.ABSENT.mayWait());
-        String node = "{\"hand_offs\":0,\"refused_hand_offs\":1}";
-        assertTrue(PlainWrites.areListed(text(node + node), 2));
-        assertFalse(PlainWrites.areListed(text(node + node), 3));
-        assertFalse(PlainWrites.areListed(text(node + node.replace(":0", ":1")), 2));
+    }
+
+    @Test
+    void onlyItsOwnRefusalExcusesAHandOff() {
+        Map<String, Fate> told = Map.of("put", Fate.SOON_THERE, "delete", Fate.SOON_ABSENT);
+        Set<String> unchanged = Set.of("delete");
+        assertEquals(Map.of(), PlainWrites.wrong(told, Set.of("put"), refused()));
+        assertEquals(Map.of(), PlainWrites.wrong(told, unchanged, refused("put", "delete")));
+        assertEquals(told, PlainWrites.wrong(told, unchanged, refused("old", "older")));
+        Map<String, Fate> acknowledged = Map.of("put", Fate.THERE);
+        assertEquals(acknowledged, PlainWrites.wrong(acknowledged, Set.of(), refused("put")));
+        Map<String, Boolean> overtaken = Map.of("late", true, "perhaps-applied", false);
+        assertEquals(Set.of(), PlainWrites.unlisted(overtaken, refused("late")));
+        assertEquals(Set.of("late"), PlainWrites.unlisted(overtaken, refused("old")));
+    }
+
+    private static Supplier<Predicate<String>> refused(String... keys) {
+        return () -> Set.of(keys)::contains;
+    }
+
+    @Test
+    void pagesOfAListHaveEachKeyOnceAndInOrder() {
+        NavigableSet<String> found = new TreeSet<>();
+        PlainWrites.addPage(text("[{\"key\":\"a\"},{\"key\":\"c\"}]"), found);
+        PlainWrites.addPage(text("[{\"key\":\"d\"}]"), found);
+        breaks(() -> PlainWrites.addPage(text("[{\"key\":\"d\"}]"), found));
+        breaks(() -> PlainWrites.addPage(text("[{\"key\":\"b\"}]"), found));
+        breaks(() -> PlainWrites.addPage(text("[{\"key\":\"f\"},{\"key\":\"e\"}]"), found));
+    }
+
+    @Test
+    void aReplicaIsComparedOnlyWhereAnotherHasTheSameData() {
+        assertEquals(Set.of(0, 1, 2), ReplicaComparison.equal(1, Map.of(0, "7 aa", 1, "7 aa", 2, "8 aa")));
+        assertEquals(Set.of(0, 1), ReplicaComparison.equal(1, Map.of(0, "7 aa", 1, "7 aa", 2, "6 bb")));
+        assertEquals(Set.of(), ReplicaComparison.equal(1, Map.of(0, "7 aa", 1, "8 bb", 2, "9 cc")));
+        breaks(() -> ReplicaComparison.equal(1, Map.of(0, "7 aa", 1, "7 aa", 2, "7 bb")));
+    }
+
+    @Test
+    void aBackupHasWhatWasAcknowledgedAndWholeTransactions() {
+        assertEquals(List.of(), violationsOfBackup("1", "1"));
+        assertEquals(List.of(), violationsOfBackup("2", "2"));
+        assertFalse(violationsOfBackup("0", "0").isEmpty());
+        assertFalse(violationsOfBackup("3", "3").isEmpty());
+        breaks(() -> violationsOfBackup("1", "2"));
+    }
+
+    /** A pair of keys is given 1 before a backup, 2 while it is made, and 3 after it. */
+    private static List<String> violationsOfBackup(String first, String second) {
+        KeyHistory history = new KeyHistory("pair");
+        for (int value = 1; value <= 3; value++) {
+            history.add(new Operation(Kind.WRITE, 0, value, 10L * value, 10L * value + 1, "client", false));
+        }
+        Map<String, Value> backup = Map.of("{pair}a", value(first), "{pair}b", value(second));
+        ClusterBackup.addTo(List.of(history), backup::get, 15, 25);
+        return history.violations();
+    }
+
+    private static Value value(String text) {
+        return Value.of(text.getBytes(ISO_8859_1), null, 0, Value.NEVER, 0);
     }
 
     @Test

@@ -98,7 +98,7 @@ public final class ClusterTrial {
                 clients.close();
                 if (judge.isContent()) {
                     judge.judge(cluster.members(), clients.all());
-                    cluster.compare();
+                    ReplicaComparison.run(cluster);
                 }
             } catch (AssertionError | IOException e) {
                 System.out.println(cluster.output());

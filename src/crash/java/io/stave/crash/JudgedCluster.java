@@ -24,14 +24,16 @@ final class JudgedCluster implements AutoCloseable {
      * @param rules of Byteman for the nodes, as {@link Rules#options} returns them
      * @param release the class path that the nodes run
      * @param clock by how many milliseconds that of the first node is wrong
+     * @param drift by how many thousandths that clock runs too fast, from the node's first start on
      */
-    JudgedCluster(Path directory, List<String> rules, String release, long clock, SplittableRandom random)
+    JudgedCluster(Path directory, List<String> rules, String release, long clock, int drift, SplittableRandom random)
             throws IOException, InterruptedException {
         List<String> options = new ArrayList<>(List.of("-Xmx128m", "-XX:-UsePerfData"));
         options.addAll(rules);
         this.directory = directory;
         this.cluster = new TestCluster(Files.createDirectory(directory), true, options, release);
         cluster.node(0).turnOn(Switches.CLOCK, clock);
+        cluster.node(0).turnOn(Switches.DRIFT, drift);
         cluster.found(true);
         this.clients = new ClusterClients(cluster, release, random);
         this.judge = new ClusterJudge(clients);
@@ -58,7 +60,7 @@ final class JudgedCluster implements AutoCloseable {
             clients.close();
             if (judge.isContent()) {
                 judge.judge(cluster.members(), clients.all());
-                cluster.compare();
+                ReplicaComparison.run(cluster);
             }
         } catch (AssertionError | IOException | CompletionException e) { // all was to be well again
             System.out.println(cluster.output());

@@ -102,7 +102,7 @@ enum Move {
     CLOCK_DRIFTS(3) {
         @Override
         void make(TestCluster cluster, int node, int amount) throws IOException {
-            cluster.turnOn(node, Switches.DRIFT, amount % 2 == 0 ? -1_000 : amount % 2_000 - 1_000);
+            cluster.turnOn(node, Switches.DRIFT, drift(amount));
         }
     },
     CLOCK_IS_RIGHT(4) {
@@ -123,15 +123,23 @@ enum Move {
             cluster.turnOn(node, Switches.FAILING_DISK, 1);
         }
     },
-    /** The disk fails twice, and the node has some seconds to come back in between. */
+    /**
+     * The disk fails twice, and the node has some seconds to come back in between. Its log tells both: whether it is
+     * ready depends on other faults too.
+     */
     FLAKY_DISK(2) {
+        private static final String OUT = "takes no part in the cluster for now";
+        private static final String BACK = "takes part in the cluster again";
+
         @Override
         void make(TestCluster cluster, int node, int amount) throws IOException, InterruptedException {
+            TestNode flaky = cluster.node(node);
             for (int i = 0; i < 2; i++) {
+                long before = flaky.timesSaid(OUT);
                 FAILING_DISK.make(cluster, node, amount);
-                within(2, () -> !cluster.isReady(node));
-                cluster.node(node).turnOff(Switches.FAILING_DISK);
-                within(i == 0 && cluster.node(node).runs() ? 8 : 0, () -> cluster.isReady(node));
+                within(4, () -> !flaky.runs() || flaky.timesSaid(OUT) > before);
+                flaky.turnOff(Switches.FAILING_DISK);
+                within(i == 0 ? 8 : 0, () -> !flaky.runs() || flaky.timesSaid(BACK) >= flaky.timesSaid(OUT));
             }
         }
     },
@@ -284,7 +292,7 @@ enum Move {
         void make(TestCluster cluster, int node, int amount) throws IOException, InterruptedException {
             heal(cluster, node, amount);
             int leader = cluster.leader();
-            int other = cluster.operator.other(leader, amount);
+            int other = cluster.operator.other(leader, amount / 3); // The remainder chooses the direction.
             if (amount % 3 != 0) {
                 cluster.cut(leader, other);
             }
@@ -302,10 +310,12 @@ enum Move {
         @Override
         void make(TestCluster cluster, int node, int amount) throws IOException, InterruptedException {
             heal(cluster, node, amount);
-            int first = cluster.operator.other(TestCluster.NOBODY, amount); // The node may have left by now.
-            if (cluster.members().size() > TestCluster.NODES) {
-                SPLIT.make(cluster, first, amount);
-                within(15, () -> cluster.probes.handsOff(first));
+            // The node may have left by now. The fault, the first node and the second each take their own digits.
+            int first = cluster.operator.other(TestCluster.NOBODY, amount / 3);
+            int size = cluster.members().size();
+            if (size > TestCluster.NODES) {
+                SPLIT.make(cluster, first, amount / 3 / size);
+                within(15, () -> cluster.probes.handsOff(first, "probe-alone"));
                 GO_ON_WITHOUT.make(cluster, first, amount);
             } else {
                 GO_ON_WITHOUT.make(cluster, first, amount);
@@ -333,6 +343,11 @@ enum Move {
 
     Move(int weight) {
         this.weight = weight;
+    }
+
+    /** A value of {@link Switches#DRIFT} for any amount: with every second one the clock stands still. */
+    static int drift(int amount) {
+        return amount % 2 == 0 ? -1_000 : amount % 2_000 - 1_000;
     }
 
     private static void heal(TestCluster cluster, int node, int amount) throws IOException, InterruptedException {

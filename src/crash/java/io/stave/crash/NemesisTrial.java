@@ -61,9 +61,11 @@ public final class NemesisTrial {
         boolean survived;
         do {
             long clock = random.nextBoolean() ? 0 : random.nextInt(-WORST_CLOCK_MILLIS, WORST_CLOCK_MILLIS);
+            int drift = random.nextBoolean() ? 0 : Move.drift(random.nextInt(Integer.MAX_VALUE));
+            System.out.println("The first clock is wrong by " + clock + " ms, and drifts by " + drift + " in 1000");
             int enough = Math.min(most, schedules + SCHEDULES_OF_A_CLUSTER);
             Path place = directory.resolve("cluster-" + schedules);
-            try (JudgedCluster judged = new JudgedCluster(place, rules, release, clock, random.split())) {
+            try (JudgedCluster judged = new JudgedCluster(place, rules, release, clock, drift, random.split())) {
                 survived = judged.survives(() -> {
                     do {
                         last = given != null ? Schedule.parse(given) : Schedule.random(random.split(), LENGTH);

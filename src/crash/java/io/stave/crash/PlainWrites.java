@@ -3,13 +3,17 @@ package io.stave.crash;
 import io.stave.crash.ServerConnection.Answer;
 import io.stave.crash.ServerConnection.Request;
 import java.io.IOException;
-import java.util.HashSet;
 import java.util.Map;
+import java.util.NavigableSet;
 import java.util.Set;
+import java.util.TreeMap;
+import java.util.TreeSet;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.locks.LockSupport;
+import java.util.function.Predicate;
+import java.util.function.Supplier;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
@@ -52,8 +56,11 @@ final class PlainWrites {
     /** By more than this, writes at two nodes are one before the other: their clocks agree to less. */
     private static final long LATER_NANOS = TimeUnit.SECONDS.toNanos(1);
 
-    private static final Pattern WAITING = Pattern.compile("\"hand_offs\":(\\d+)");
-    private static final Pattern REFUSED = Pattern.compile("\"refused_hand_offs\":(\\d+)");
+    /** Pages of a list begin short and double, so that cursors are used however few keys there are. */
+    private static final int FIRST_PAGE = 8;
+
+    private static final int LONGEST_PAGE = 10_000;
+    private static final int PAUSE_MILLIS = 250;
 
     private static final Pattern KEY = Pattern.compile("\"key\":\"([^\"]*)\"");
     private static final Pattern CURSOR = Pattern.compile("\"cursor\":\"([^\"]*)\"");
@@ -88,7 +95,10 @@ final class PlainWrites {
         }
         long lossesBefore = losses;
         Answer answer = web.call(Request.http(deletes ? "DELETE" : "PUT", key, deletes ? "" : "value", ONE));
-        fates.put(key, fate(answer, deletes));
+        Fate fate = fate(answer, deletes);
+        synchronized (this) { // The disk may have been lost before this client came to read its answer.
+            fates.put(key, fate.mayWait() && losses != lossesBefore ? Fate.UNKNOWN : fate);
+        }
         if (answer.isHandedOff()) {
             handedOff.incrementAndGet();
             Answer found = web.call(Request.http("GET", key, "", ONE));
@@ -131,36 +141,54 @@ final class PlainWrites {
     /**
      * Lists them at a node, and waits for those that were handed off.
      *
+     * @param refusals asks the nodes for which keys they list a write that came too late
      * @throws AssertionError if one is not as its client was told
      */
-    void check(ServerConnection web, long patienceNanos) throws IOException, InterruptedException {
+    void check(ServerConnection web, Supplier<Predicate<String>> refusals, long patienceNanos)
+            throws IOException, InterruptedException {
         Map<String, Fate> expected = Map.copyOf(fates);
         long deadline = System.nanoTime() + patienceNanos;
         while (true) {
-            Map<String, Fate> wrong = new ConcurrentHashMap<>(expected);
-            Set<String> found = list(web);
-            wrong.entrySet().removeIf(write -> write.getValue().holds(found.contains(write.getKey())));
-            boolean waits = wrong.values().stream().allMatch(Fate::mayWait);
-            // One that was taken by a wrong clock may come too late as well.
-            if (wrong.isEmpty() || waits && areListed(status(web), wrong.size() + refused())) {
-                checkOvertaken(web, deadline);
+            Map<String, Fate> wrong = wrong(expected, list(web), refusals);
+            if (wrong.isEmpty()) {
+                checkOvertaken(web, refusals, deadline);
                 return;
-            } else if (!waits || System.nanoTime() > deadline) {
+            } else if (!wrong.values().stream().allMatch(Fate::mayWait) || System.nanoTime() > deadline) {
                 throw new AssertionError(KeyHistory.LOST + "writes at 'one' are not as was said: " + wrong);
             }
-            TimeUnit.MILLISECONDS.sleep(100);
+            TimeUnit.MILLISECONDS.sleep(PAUSE_MILLIS);
         }
     }
 
-    private void checkOvertaken(ServerConnection web, long deadline) throws IOException, InterruptedException {
+    /** The writes that have not had their effect, except for hand-offs that are listed under their own key. */
+    static Map<String, Fate> wrong(Map<String, Fate> told, Set<String> found, Supplier<Predicate<String>> refusals) {
+        Map<String, Fate> wrong = new TreeMap<>(told);
+        wrong.keySet().removeIf(key -> told.get(key).holds(found.contains(key)));
+        if (!wrong.isEmpty()) { // One that was taken by a wrong clock may come too late as well.
+            Predicate<String> isListed = refusals.get();
+            wrong.keySet().removeIf(key -> told.get(key).mayWait() && isListed.test(key));
+        }
+        return wrong;
+    }
+
+    /** The keys whose earlier write has to be listed as refused, and is not. */
+    static Set<String> unlisted(Map<String, Boolean> overtaken, Supplier<Predicate<String>> refusals) {
+        Set<String> keys = new TreeSet<>(overtaken.keySet());
+        keys.removeIf(key -> !overtaken.get(key));
+        if (!keys.isEmpty()) {
+            keys.removeIf(refusals.get());
+        }
+        return keys;
+    }
+
+    private void checkOvertaken(ServerConnection web, Supplier<Predicate<String>> refusals, long deadline)
+            throws IOException, InterruptedException {
         Map<String, Boolean> expected = Map.copyOf(overtaken);
-        long refused = refused();
-        while (!areListed(status(web), refused)) {
+        for (Set<String> keys = unlisted(expected, refusals); !keys.isEmpty(); keys = unlisted(expected, refusals)) {
             if (System.nanoTime() > deadline) {
-                throw new AssertionError(KeyHistory.LOST + "not all of " + refused
-                        + " writes at 'one' that came too late are listed: " + expected);
+                throw new AssertionError(KeyHistory.LOST + "writes at 'one' came too late and are not listed: " + keys);
             }
-            TimeUnit.MILLISECONDS.sleep(100);
+            TimeUnit.MILLISECONDS.sleep(PAUSE_MILLIS);
         }
         for (String key : expected.keySet()) {
             Answer found = web.call(Request.http("GET", key, ""));
@@ -172,32 +200,11 @@ final class PlainWrites {
         }
     }
 
-    /** How many of those are to be listed. */
-    private long refused() {
-        return overtaken.values().stream().filter(isListed -> isListed).count();
-    }
-
-    private static Answer status(ServerConnection web) throws IOException {
-        return web.call(new Request("GET /api/v1/status HTTP/1.1\r\nHost: localhost\r\n\r\n"));
-    }
-
     /** A node loses its disk, and with it what it has taken alone. */
     synchronized void loseHandedOff() {
         losses++;
         fates.replaceAll((key, fate) -> fate.mayWait() ? Fate.UNKNOWN : fate);
         overtaken.clear();
-    }
-
-    /** Whether no node has writes that wait, and so many are listed as refused. */
-    static boolean areListed(Answer status, long refused) {
-        return refused == 0
-                || sum(WAITING.matcher(status.text())) == 0 && sum(REFUSED.matcher(status.text())) >= refused;
-    }
-
-    private static long sum(Matcher numbers) {
-        return numbers.results()
-                .mapToLong(number -> Long.parseLong(number.group(1)))
-                .sum();
     }
 
     /** For the reader: how many writes were handed off, and how many of them had to give way. */
@@ -219,23 +226,32 @@ final class PlainWrites {
     }
 
     private static Set<String> list(ServerConnection web) throws IOException {
-        Set<String> found = new HashSet<>();
+        NavigableSet<String> found = new TreeSet<>();
         String cursor = "";
-        while (true) {
-            Answer page = web.call(new Request(
-                    "GET /api/v1/keys?limit=10000&prefix=" + PREFIX + cursor + " HTTP/1.1\r\nHost: localhost\r\n\r\n"));
+        for (int limit = FIRST_PAGE; ; limit = Math.min(2 * limit, LONGEST_PAGE)) {
+            String path = "/api/v1/keys?limit=" + limit + "&prefix=" + PREFIX + cursor;
+            Answer page = web.call(new Request("GET " + path + " HTTP/1.1\r\nHost: localhost\r\n\r\n"));
             if (!page.isDone()) {
                 throw new IOException("refused: " + web.refusal());
             }
-            Matcher key = KEY.matcher(page.text());
-            while (key.find()) {
-                found.add(key.group(1));
-            }
+            addPage(page, found);
             Matcher next = CURSOR.matcher(page.text());
             if (!next.find()) {
                 return found;
             }
             cursor = "&cursor=" + next.group(1);
+        }
+    }
+
+    /** Adds the keys of a page to those of the earlier pages: they come in order and once, whatever their shards. */
+    static void addPage(Answer page, NavigableSet<String> found) {
+        Matcher keys = KEY.matcher(page.text());
+        while (keys.find()) {
+            String key = keys.group(1);
+            if (found.ceiling(key) != null) {
+                throw new AssertionError("a list has " + key + " behind " + found.last());
+            }
+            found.add(key);
         }
     }
 }

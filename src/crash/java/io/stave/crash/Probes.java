@@ -1,7 +1,10 @@
 package io.stave.crash;
 
+import io.stave.cluster.ClusterClient;
+import io.stave.cluster.node.HandOffStore.Item;
 import io.stave.crash.ServerConnection.Answer;
 import io.stave.crash.ServerConnection.Request;
+import io.stave.service.ServiceException;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.util.HashSet;
@@ -10,6 +13,7 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 import java.util.function.IntPredicate;
+import java.util.function.Predicate;
 import java.util.regex.Pattern;
 import java.util.stream.IntStream;
 
@@ -23,6 +27,9 @@ final class Probes {
     private static final int KEYS = 16;
 
     private static final int PATIENCE_MILLIS = 2_000;
+
+    /** A node names no more of the writes that came too late. */
+    private static final int MOST_LISTED = 1_000;
 
     /** A value that is written once, and that disks may damage. */
     private static final String WITNESS = "witness";
@@ -95,11 +102,26 @@ final class Probes {
                 == KEYS;
     }
 
-    /** Whether a node takes a write by itself, for it reaches no leader. */
-    boolean handsOff(int node) {
-        return ask(node, Request.http("PUT", "probe-alone", "value", PlainWrites.ONE))
-                .text()
-                .contains("handed_off");
+    /** Whether a node takes a write of a key by itself, for it reaches no leader. */
+    boolean handsOff(int node, String key) {
+        return ask(node, Request.http("PUT", key, "value", PlainWrites.ONE)).isHandedOff();
+    }
+
+    /** The keys for which the members that answer list a write that came too late; any key if a list is cut short. */
+    Predicate<String> refusedHandOffs() {
+        Set<String> keys = new HashSet<>();
+        try (ClusterClient client = cluster.client(TestCluster.NOBODY)) {
+            for (int node : cluster.members()) {
+                List<Item> items = client.handOffs(cluster.name(node));
+                if (items.size() >= MOST_LISTED) {
+                    return key -> true;
+                }
+                items.forEach(item -> keys.add(new String(item.write().key().bytes(), StandardCharsets.UTF_8)));
+            }
+        } catch (IOException | ServiceException e) {
+            // Whoever misses a key asks again.
+        }
+        return keys::contains;
     }
 
     /** Waits until all replicas have what was written so far. */

@@ -117,7 +117,7 @@ public final class ProcedureTrial {
         boolean survived;
         do {
             try (JudgedCluster judged =
-                    new JudgedCluster(directory.resolve("cluster"), rules, release, 0, random.split())) {
+                    new JudgedCluster(directory.resolve("cluster"), rules, release, 0, 0, random.split())) {
                 judged.clients.slowDown();
                 survived = judged.survives(() -> useUp(judged));
             }

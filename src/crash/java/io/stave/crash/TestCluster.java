@@ -1,10 +1,10 @@
 package io.stave.crash;
 
+import io.stave.Stave;
 import io.stave.StaveException;
 import io.stave.cluster.ClusterClient;
 import io.stave.cluster.Founding;
 import io.stave.cluster.node.NodeDirectory;
-import io.stave.replica.Replica;
 import io.stave.server.Main;
 import io.stave.server.common.Access;
 import io.stave.server.common.Grant;
@@ -21,8 +21,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.SortedSet;
 import java.util.SplittableRandom;
-import java.util.TreeMap;
-import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.concurrent.ConcurrentSkipListSet;
 import java.util.concurrent.TimeUnit;
@@ -30,7 +28,6 @@ import java.util.function.BooleanSupplier;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.IntStream;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -73,6 +70,7 @@ final class TestCluster implements AutoCloseable {
         DAMAGE,
         REMOVE,
         BACKUP,
+        BACKUP_OF_SHARDS,
         UPLOAD,
         CUT_LINK,
         SLOW_LINK,
@@ -170,26 +168,14 @@ final class TestCluster implements AutoCloseable {
     }
 
     private String ask(int node, String method, String path) {
-        return ask(node, method, path, "");
-    }
-
-    private String ask(int node, String method, String path, String header) {
         try (ServerConnection connection =
                 new ServerConnection(http().get(node), true, 5_000).logIn(path.equals("/readyz") ? "" : token)) {
-            byte[] said = connection
-                    .call(new ServerConnection.Request(method + " " + path + " HTTP/1.1\r\nHost: localhost\r\n" + header
-                            + "Content-Length: 0\r\n\r\n"))
-                    .value();
+            String head = method + " " + path + " HTTP/1.1\r\nHost: localhost\r\nContent-Length: 0\r\n\r\n";
+            byte[] said = connection.call(new ServerConnection.Request(head)).value();
             return said == null ? "" : new String(said, StandardCharsets.UTF_8);
         } catch (IOException e) {
             return "";
         }
-    }
-
-    /** Waits until a node that reaches no leader has taken a write of a key by itself. */
-    void handOff(int node, String key) throws InterruptedException {
-        await(() ->
-                ask(node, "PUT", "/kv/" + key, "X-Consistency-Level: one\r\n").contains("handed_off"));
     }
 
     /** Waits until all nodes have a key. */
@@ -441,25 +427,28 @@ final class TestCluster implements AutoCloseable {
     }
 
     /** Has a node take a backup while clients write, and compares it with what they were answered. */
-    void backUp(int which) throws IOException {
+    void backUp(int which) throws IOException, InterruptedException {
         TestNode node = nodes.get(which);
         List<KeyHistory> histories = clients.present();
         long start = System.nanoTime();
         String report = ask(which, "POST", "/api/v1/checkpoint");
         long end = System.nanoTime();
         Matcher directory = DIRECTORY.matcher(report);
-        if (directory.find()) { // else it was refused
+        if (directory.find()) {
             did(Deed.BACKUP);
+            Path copy = node.directory.resolve("restored");
             synchronized (this) { // No power is cut while the disk is read.
-                try (ClusterBackup backup =
-                        new ClusterBackup(Path.of(directory.group(1)), node.directory.resolve("restored"))) {
-                    backup.addTo(histories, start, end);
+                try {
+                    var unused = Stave.restore(Path.of(directory.group(1)), copy);
+                    ClusterBackup.read(copy, histories, start, end);
                 } catch (StaveException e) {
                     if (which != spoilt) {
                         throw e;
                     }
                 }
             }
+        } else if (deeds.containsKey(Deed.DIVIDE)) { // Several shards have no checkpoint.
+            ClusterBackup.ofShards(this, node, histories);
         }
     }
 
@@ -472,40 +461,6 @@ final class TestCluster implements AutoCloseable {
     /** Has clients leave before they are answered, and send the same again. */
     void loseAnswers() {
         clients.loseAnswers(true);
-    }
-
-    /**
-     * Ends all nodes and compares what they have, byte by byte.
-     *
-     * @throws AssertionError if it differs
-     */
-    void compare() throws IOException, InterruptedException {
-        Map<Path, List<String>> digests = new TreeMap<>();
-        for (int i : members) {
-            int unused = nodes.get(i).process.kill();
-            Path root = NodeDirectory.of(nodes.get(i).data());
-            try (Stream<Path> files = Files.walk(root, 3)) {
-                for (Path data : files.filter(file ->
-                                file.endsWith("data") && !root.relativize(file).startsWith("snapshots"))
-                        .toList()) {
-                    try (Replica replica = new Replica(data, transaction -> new CompletableFuture<>(), Runnable::run)) {
-                        digests.computeIfAbsent(root.relativize(data), shard -> new ArrayList<>())
-                                .add(replica.digest());
-                    }
-                }
-            }
-        }
-        digests.forEach((shard, found) -> {
-            // Each begins with how far the log was applied, which may be further on one.
-            long states = found.stream()
-                    .map(digest -> digest.split(" ")[0])
-                    .distinct()
-                    .count();
-            if (found.stream().distinct().count() > states) {
-                throw new AssertionError("the nodes have different data in " + shard + ": " + found);
-            }
-        });
-        System.out.println("The data of the nodes after all: " + digests);
     }
 
     /** Waits until a node serves clients, or has found that it cannot. */
@@ -616,6 +571,10 @@ final class TestCluster implements AutoCloseable {
             wipe(spoilt);
             awaitWhole(more);
         }
+        if (spoilt != NOBODY) {
+            // A node that joins anew leaves behind what it took alone before it knew that it had forgotten something.
+            clients.plain().loseHandedOff();
+        }
         spoilt = NOBODY;
         wasHelped = false;
     }
@@ -655,6 +614,7 @@ final class TestCluster implements AutoCloseable {
                     && node.isAlive()
                     && node.hasSaid("Restart it: then it joins")) {
                 kill(which);
+                clients.plain().loseHandedOff();
                 wasHelped = true;
             }
         } catch (IOException | InterruptedException e) {
@@ -717,17 +677,19 @@ final class TestCluster implements AutoCloseable {
         }
     }
 
-    /** Speaks to the cluster, but not in the name of one node. */
+    /** Speaks to the cluster, but not in the name of one node. A lost node comes last, for it may be cut off. */
     ClusterClient client(int notThis) throws IOException {
-        for (TestNode node : nodes) {
-            if (node.runs()
-                    && nodes.indexOf(node) != notThis
-                    && members.contains(nodes.indexOf(node))
-                    && node.isMember()) {
-                return new ClusterClient(node.data());
+        TestNode chosen = null;
+        for (int which : members) {
+            TestNode node = nodes.get(which);
+            if (which != notThis && node.runs() && (chosen == null || chosen.isLost) && node.isMember()) {
+                chosen = node;
             }
         }
-        throw new IOException("no other node runs");
+        if (chosen == null) {
+            throw new IOException("no other node runs");
+        }
+        return new ClusterClient(chosen.data());
     }
 
     /** How the cluster calls a node. */

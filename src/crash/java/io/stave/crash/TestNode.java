@@ -125,6 +125,13 @@ final class TestNode {
         return last != null && last.output().contains(text);
     }
 
+    /** In how many lines its last process has said something. */
+    long timesSaid(String text) {
+        Jvm last = process;
+        List<String> lines = last == null ? List.of() : last.lines("");
+        return lines.stream().filter(line -> line.contains(text)).count();
+    }
+
     void pause() throws IOException, InterruptedException {
         if (isAlive()) {
             process.pause();
