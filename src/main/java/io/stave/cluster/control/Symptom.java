@@ -10,7 +10,7 @@ import io.stave.cluster.route.ShardMap.Part;
 import io.stave.cluster.route.ShardState;
 import io.stave.cluster.route.ShardView;
 import java.util.ArrayList;
-import java.util.HashMap;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -55,7 +55,7 @@ record Symptom(Kind kind, int shard, @Nullable PeerId replica) {
      */
     static Map<Symptom, Integer> count(
             ShardMap map, ShardView groups, Epochs epochs, Map<Symptom, Integer> before, ShardView earlier) {
-        Map<Symptom, Integer> lasting = new HashMap<>();
+        Map<Symptom, Integer> lasting = new LinkedHashMap<>(); // The same state leads to the same step in any JVM.
         for (Part part : map.parts()) {
             if (part.number() != GroupContext.HOME) {
                 List<Symptom> found = of(part, groups, earlier);

@@ -1,28 +1,21 @@
 package io.stave.cluster.control;
 
-import com.alipay.sofa.jraft.entity.LogId;
 import com.alipay.sofa.jraft.entity.PeerId;
 import com.alipay.sofa.jraft.util.Endpoint;
 import com.google.protobuf.Struct;
 import io.stave.cluster.control.ClusterState.Joining;
-import io.stave.cluster.control.SimulatedNode.Introduction;
 import io.stave.cluster.group.GroupContext;
-import io.stave.cluster.node.Epochs;
 import io.stave.cluster.node.NodeFile;
 import io.stave.cluster.route.LocalShards;
 import io.stave.cluster.route.Regions;
 import io.stave.cluster.route.ShardMap;
-import io.stave.cluster.route.ShardState;
 import io.stave.cluster.route.ShardView;
 import io.stave.cluster.wire.Fields;
 import io.stave.service.ServiceException;
 import io.stave.service.Transaction;
 import io.stave.service.Transaction.Outcome;
 import java.util.ArrayList;
-import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.Map;
-import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
@@ -113,7 +106,7 @@ final class SimulatedController implements Cluster {
         }
     }
 
-    private ShardView view() {
+    ShardView view() {
         return new ShardView(home().members().voters(), home().members().learners(), node.replicas());
     }
 
@@ -172,7 +165,7 @@ final class SimulatedController implements Cluster {
                 return;
             }
             simulation.begun(node, step);
-            var unused = step.take(this).whenComplete((done, failure) -> {
+            var unused = step.take(new WatchedCluster(node, step)).whenComplete((done, failure) -> {
                 if (failure == null) {
                     simulation.done(step);
                     next.complete(true);
@@ -320,7 +313,7 @@ final class SimulatedController implements Cluster {
     }
 
     /** Also one that is out of the group while it is changed. */
-    private List<PeerId> all() {
+    List<PeerId> all() {
         List<PeerId> all = new ArrayList<>(members());
         PeerId changing = PeerId.parsePeer(regions().changing());
         if (changing != null && !all.contains(changing)) {
@@ -444,10 +437,10 @@ final class SimulatedController implements Cluster {
 
     private CompletableFuture<?> note(UnaryOperator<ShardMap> wish) {
         ShardMap wanted = wish.apply(map());
+        ShardStep.Save save = new ShardStep.Save(wanted, "");
         return wanted.equals(map())
                 ? CompletableFuture.completedFuture(null)
-                : new ShardStep.Save(wanted, "")
-                        .take(this)
+                : save.take(new WatchedCluster(node, save))
                         .thenCompose(outcome ->
                                 outcome.result().done() ? CompletableFuture.completedFuture(null) : note(wish));
     }
@@ -458,92 +451,5 @@ final class SimulatedController implements Cluster {
                 leader -> Wishes.makePrimary(leader.state(), region) == null
                         ? CompletableFuture.completedFuture(true)
                         : leader.take(state -> Wishes.makePrimary(state, region)));
-    }
-
-    /**
-     * Has the cluster go on without the nodes that do not answer, as {@link Recovery} does.
-     *
-     * @param left the nodes that somebody expects to answer; else he does not confirm it
-     */
-    CompletableFuture<Boolean> recover(List<PeerId> left) {
-        boolean isLed = home().isLed();
-        if (home().applied == null || node.state.isOut() || isLed && !hasLostShard()) {
-            return node.failed("it needs no recovery");
-        }
-        List<PeerId> all = all();
-        return ask(all, other -> CompletableFuture.completedFuture(other.introduce()))
-                .thenCompose(found -> {
-                    found.entrySet().removeIf(one -> !one.getValue().name().equals(one.getKey()));
-                    List<PeerId> lost =
-                            all.stream().filter(one -> !found.containsKey(one)).toList();
-                    List<PeerId> voters = home().members().voters();
-                    boolean areMost =
-                            2 * voters.stream().filter(found::containsKey).count() > voters.size();
-                    boolean isBegun =
-                            found.values().stream().anyMatch(one -> one.epochs().number() != node.epochs.number());
-                    boolean isRefused = isLed ? !areMost : areMost && !isBegun;
-                    return isRefused || left.stream().anyMatch(lost::contains)
-                            ? node.failed("most answer, or fail just now")
-                            : goOn(found, lost, isLed);
-                });
-    }
-
-    private boolean hasLostShard() {
-        ShardView view = view();
-        return map().shards().stream().anyMatch(part -> {
-            List<ShardState> left = view.left(part.number());
-            return !left.isEmpty() && view.isLost(part, left.get(0), Set.of());
-        });
-    }
-
-    private <T> CompletableFuture<Map<PeerId, T>> ask(
-            Iterable<PeerId> nodes, Function<SimulatedNode, CompletableFuture<T>> question) {
-        Map<PeerId, T> answers = new LinkedHashMap<>();
-        List<CompletableFuture<?>> all = new ArrayList<>();
-        for (PeerId one : nodes) {
-            SimulatedNode other = simulation.nodes.get(one.getEndpoint());
-            all.add(node.call(one.getEndpoint(), () -> question.apply(other)).handle((answer, failure) -> {
-                if (failure == null) {
-                    answers.put(one, answer);
-                }
-                return null;
-            }));
-        }
-        return CompletableFuture.allOf(all.toArray(CompletableFuture<?>[]::new)).thenApply(done -> answers);
-    }
-
-    private CompletableFuture<Boolean> goOn(Map<PeerId, Introduction> found, List<PeerId> lost, boolean areMost) {
-        Epochs latest = Epochs.latest(found.values().stream().map(Introduction::epochs));
-        Epochs next = latest.with(1 + latest.number(), NodeFile.names(lost));
-        List<PeerId> members = List.copyOf(found.keySet());
-        simulation.tell(node, "goes on without " + lost);
-        return ask(members, other -> {
-                    if (other.epochs.number() >= next.number()) {
-                        return node.failed("it has gone on by now");
-                    }
-                    other.begin(next, members);
-                    SimulatedEntry last = other.home.last;
-                    return CompletableFuture.completedFuture(
-                            last == null ? new LogId() : new LogId(last.index, last.term));
-                })
-                .thenCompose(begun -> {
-                    if (begun.size() < found.size()) {
-                        return node.failed("a node has failed just now");
-                    }
-                    simulation.checks.lost(lost);
-                    if (areMost) {
-                        return CompletableFuture.completedFuture(true);
-                    }
-                    PeerId furthest = begun.entrySet().stream()
-                            .max(Map.Entry.comparingByValue())
-                            .orElseThrow()
-                            .getKey();
-                    List<PeerId> others = members.stream()
-                            .filter(one -> !one.equals(furthest))
-                            .toList();
-                    return new ShardStep.GoOn(GroupContext.HOME, furthest, others)
-                            .take(this)
-                            .thenApply(done -> true);
-                });
     }
 }

@@ -32,7 +32,12 @@ final class SimulatedEntry {
         static final Members NONE = new Members(List.of(), List.of());
 
         List<PeerId> all() {
-            return Stream.concat(voters.stream(), learners.stream()).toList();
+            if (learners.isEmpty()) {
+                return voters;
+            }
+            List<PeerId> all = new ArrayList<>(voters);
+            all.addAll(learners);
+            return all;
         }
 
         Members with(PeerId peer, boolean votes) {

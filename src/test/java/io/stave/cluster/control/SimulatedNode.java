@@ -170,6 +170,16 @@ final class SimulatedNode {
         return isUp && simulation.now() >= pausedUntil;
     }
 
+    /** Whether clients and people get an answer from it. */
+    boolean isReachable() {
+        return isRunning() && side == 0 && !state.isOut();
+    }
+
+    boolean hasData(int group, PeerId member) {
+        SimulatedReplica there = replica(group);
+        return there != null && there.name.equals(member) && there.last != null && !there.stopped;
+    }
+
     @Nullable
     SimulatedReplica replica(int group) {
         return group == GroupContext.HOME ? home : shards.get(group);
@@ -181,8 +191,13 @@ final class SimulatedNode {
         simulation.after(millis, () -> run(of, work));
     }
 
+    /** Does something now, after a pause, or never if this process was killed. */
+    void whenRunning(Runnable work) {
+        run(life, work);
+    }
+
     private void run(int of, Runnable work) {
-        if (life != of) {
+        if (life != of || !isUp) {
             return;
         }
         if (simulation.now() < pausedUntil) {
@@ -197,7 +212,9 @@ final class SimulatedNode {
     }
 
     void fail(CompletableFuture<?> done, String why) {
-        after(0, () -> done.completeExceptionally(new ServiceException(Reason.UNAVAILABLE, why)));
+        if (!done.isDone()) { // Most time limits end long after the answer, and a stack trace is expensive.
+            after(0, () -> done.completeExceptionally(new ServiceException(Reason.UNAVAILABLE, why)));
+        }
     }
 
     <T> CompletableFuture<T> failed(String why) {

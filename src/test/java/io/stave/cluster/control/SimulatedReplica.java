@@ -163,11 +163,12 @@ final class SimulatedReplica {
         }
     }
 
+    /** As in the engine, only a leader that was heard lately keeps it from voting, not a candidacy of its own. */
     private boolean supports(SimulatedReplica candidate, boolean isTold) {
         return last != null
                 && members().all().contains(candidate.name)
                 && candidate.last.isAsNewAs(last)
-                && (isTold || !leads && now() - heard > SILENT_MILLIS / 2);
+                && (isTold || !leads && (leader == null || now() - heard > SILENT_MILLIS / 2));
     }
 
     /** Goes on to a term in which another one leads, or nobody yet. */

@@ -20,6 +20,7 @@ import java.util.Set;
 import java.util.TreeSet;
 import java.util.function.Consumer;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -42,7 +43,25 @@ final class Simulation {
         }
     }
 
-    private record Task(long time, long order, Runnable work) {}
+    /**
+     * The moment right before or after something is done to the cluster.
+     *
+     * @param node who does it, or to whom a person does it
+     * @param what a {@link Step}, or words for what is none
+     */
+    record Moment(SimulatedNode node, Object what, boolean isAfter) {
+        @Override
+        public String toString() {
+            return (isAfter ? "after " : "before ") + node + ": " + (what instanceof Step step ? describe(step) : what);
+        }
+    }
+
+    private record Task(long time, long order, Runnable work) implements Comparable<Task> {
+        @Override
+        public int compareTo(Task other) {
+            return time != other.time ? Long.compare(time, other.time) : Long.compare(order, other.order);
+        }
+    }
 
     final long seed;
     final SimulationChecks checks = new SimulationChecks(this);
@@ -53,8 +72,7 @@ final class Simulation {
     /** The kinds of steps that were done. */
     final Set<Class<?>> steps = new HashSet<>();
 
-    private final PriorityQueue<Task> tasks =
-            new PriorityQueue<>(Comparator.comparingLong(Task::time).thenComparingLong(Task::order));
+    private final PriorityQueue<Task> tasks = new PriorityQueue<>();
     private final Map<String, SimulatedEntry> founded = new HashMap<>();
     private final @Nullable List<String> story;
     private long now;
@@ -73,6 +91,9 @@ final class Simulation {
 
     /** Is told which node has begun a step: that is when things go wrong. */
     Consumer<SimulatedNode> watcher = node -> {};
+
+    /** Is told of each {@link Moment}, and may stop any node right there. */
+    Consumer<Moment> interrupter = moment -> {};
 
     Simulation(long seed, boolean tells) {
         this.seed = seed;
@@ -169,6 +190,17 @@ final class Simulation {
                 .orElse(null);
     }
 
+    /** Who votes in a group by the newest log, which counts in Raft before it is acknowledged. */
+    List<PeerId> newestVoters(int group) {
+        SimulatedEntry newest = checks.acknowledged(group);
+        for (SimulatedReplica replica : replicas(group)) {
+            if (replica.last != null && replica.node.isReachable() && replica.last.isAsNewAs(newest)) {
+                newest = replica.last;
+            }
+        }
+        return newest.members.voters();
+    }
+
     /** The numbers of all groups that there are. */
     Iterable<Integer> groups() {
         TreeSet<Integer> groups = new TreeSet<>(List.of(GroupContext.HOME));
@@ -198,14 +230,23 @@ final class Simulation {
     }
 
     void done(Step step) {
-        steps.add(step.getClass());
-        if (step instanceof NodeStep.Change change) {
-            done(new NodeStep.Return(change.member(), change.votes())); // It ends with that.
-        }
-        if (step instanceof ShardStep.Both both) {
-            done(both.first());
-            done(both.then());
-        }
+        kinds(step).forEach(steps::add);
+    }
+
+    /** The kind of a step, and of those that it consists of. */
+    static Stream<Class<?>> kinds(Step step) {
+        Stream<Class<?>> parts = step instanceof ShardStep.Both both
+                ? Stream.concat(kinds(both.first()), kinds(both.then()))
+                : step instanceof NodeStep.Change ? Stream.of(NodeStep.Return.class) : Stream.empty();
+        return Stream.concat(Stream.of(step.getClass()), parts);
+    }
+
+    /** All kinds of steps that a controller takes: {@link ShardStep.Wait} stays among the planners. */
+    static Set<Class<?>> allKinds() {
+        return Stream.of(Step.class.getPermittedSubclasses())
+                .flatMap(kind -> Stream.of(kind.getPermittedSubclasses()))
+                .filter(kind -> kind != ShardStep.Wait.class)
+                .collect(Collectors.toSet());
     }
 
     /** What tells one run from another. */

@@ -63,6 +63,11 @@ final class SimulationChecks {
         return acknowledged.get(group);
     }
 
+    /** The groups that have acknowledged something. */
+    Set<Integer> groups() {
+        return acknowledged.keySet();
+    }
+
     long bytes(int group) {
         return bytes.getOrDefault(group, 0L);
     }
@@ -98,6 +103,9 @@ final class SimulationChecks {
         int group = leader.group;
         SimulatedEntry now = leader.applied;
         SimulatedEntry before = acknowledged.get(group);
+        if (before == now) {
+            return; // Most of what a leader sends is no entry.
+        }
         if (before != null && !now.has(before)) {
             fail("group " + group + " has lost what was acknowledged");
         }
@@ -224,7 +232,7 @@ final class SimulationChecks {
         if (last != null && last.members.voters().equals(List.of(left.name))) {
             return; // It was told twice.
         }
-        if (left.group != GroupContext.HOME && last != null && isAlive(left.group)) {
+        if (left.group != GroupContext.HOME && last != null && isAlive(left.group) && !isOneOfTwo(left, last)) {
             fail("group " + left.group + " goes on with one replica, though most of them are left");
         }
         acknowledged.put(left.group, left.last);
@@ -236,6 +244,14 @@ final class SimulationChecks {
                 acknowledged.remove(group);
             }
         });
+    }
+
+    /** Whether a replica has all that was acknowledged, and behind it a change to two voters, of which one is lost. */
+    private boolean isOneOfTwo(SimulatedReplica left, SimulatedEntry last) {
+        List<PeerId> voters = left.last.members.voters();
+        return left.last.has(last)
+                && voters.size() == 2
+                && voters.stream().anyMatch(voter -> isGone(voter.getEndpoint()));
     }
 
     /** Does something that may cost a group its data. */

@@ -23,7 +23,9 @@ record SimulationSchedule(long seed, List<Event> events) {
     /** After so many virtual seconds without faults all is as it was wished, and the controller has nothing to do. */
     static final int SECONDS_TO_SETTLE = 900;
 
-    private static final int SECONDS_IDLE = 10;
+    /** A controller that has taken no step for so long has nothing to do. */
+    static final int SECONDS_IDLE = 10;
+
     private static final int FIRST_FAULT_MILLIS = 3_000;
     private static final int FAULTS_MILLIS = 120_000;
     private static final int STRIKE_MILLIS = 30_000;
@@ -434,7 +436,7 @@ record SimulationSchedule(long seed, List<Event> events) {
                 SimulatedNode node = simulation.nodes.get(
                         left.get(random.nextInt(left.size())).getEndpoint());
                 if (node.isRunning()) {
-                    var unused = node.controller.recover(left);
+                    var unused = new SimulatedRecovery(node).recover(left);
                 }
             }
         }

@@ -8,7 +8,6 @@ import io.stave.cluster.control.Simulation.Violation;
 import java.util.HashSet;
 import java.util.Set;
 import java.util.stream.Collectors;
-import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
@@ -22,9 +21,6 @@ class SimulationTest {
     private static final int RUNS = Integer.getInteger(
             "stave.simulation.runs",
             System.getProperty("stave.simulation.seed") == null ? Proof.of(500, 3_000, 1_000_000) : 1);
-
-    /** Only planners take it, among themselves. */
-    private static final Set<Class<?>> NEVER_TAKEN = Set.of(ShardStep.Wait.class);
 
     private static Simulation run(long seed) {
         SimulationSchedule schedule = SimulationSchedule.of(seed);
@@ -52,15 +48,12 @@ class SimulationTest {
     /** A new kind of step has to be met too: if no schedule needs it, {@link SimulationSchedule} lacks an event. */
     @Test
     void nothingIsLostAndAllComesToRestByEachKindOfStep() {
-        Set<Class<?>> taken = new HashSet<>(NEVER_TAKEN);
+        Set<Class<?>> taken = new HashSet<>();
         for (long seed = SEED; seed < SEED + RUNS; seed++) {
             taken.addAll(run(seed).steps);
         }
         if (RUNS > 1) {
-            Set<Class<?>> all = Stream.of(Step.class.getPermittedSubclasses())
-                    .flatMap(kind -> Stream.of(kind.getPermittedSubclasses()))
-                    .collect(Collectors.toSet());
-            assertEquals(all, taken);
+            assertEquals(Simulation.allKinds(), taken);
         }
     }
 
