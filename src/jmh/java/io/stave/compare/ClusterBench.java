@@ -1,6 +1,5 @@
 package io.stave.compare;
 
-import redis.clients.jedis.exceptions.JedisException;
 import com.google.protobuf.ByteString;
 import io.stave.cluster.ClusterClient;
 import io.stave.cluster.Founding;
@@ -17,6 +16,7 @@ import java.util.Random;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import redis.clients.jedis.Jedis;
+import redis.clients.jedis.exceptions.JedisException;
 
 /**
  * Three nodes of Stave beside three of etcd, all on this machine, measured in turns. The clients of both are this

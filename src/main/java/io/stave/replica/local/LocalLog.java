@@ -133,7 +133,7 @@ final class LocalLog implements Log {
     /** Has somebody write what waits; under the lock. */
     private void startWriting() {
         idle = false;
-        Executor loop = System.nanoTime() - sparedUntil < 0 ? null : eventLoop.get();
+        Executor loop = System.nanoTime() - sparedUntil < 0 || waitingBytes > BATCH_BYTES ? null : eventLoop.get();
         if (loop != null) {
             try {
                 loop.execute(this::writeOnLoop);
@@ -162,9 +162,7 @@ final class LocalLog implements Log {
         isLent = false;
         lentNanos += nanos;
         stoppedByOthers |= !working;
-        if (nanos > QUICK_NANOS) {
-            sparedUntil = System.nanoTime() + SPARED_TIMES * nanos;
-        }
+        took(nanos);
         if (stoppedByOthers || closed) {
             notifyAll();
         } else if (waiting.isEmpty()) {
@@ -177,10 +175,21 @@ final class LocalLog implements Log {
         }
     }
 
+    /** The thread's batches count too, so that no loop has to find out whether the store still holds up writers. */
+    private void took(long nanos) {
+        if (nanos > QUICK_NANOS) {
+            synchronized (this) {
+                sparedUntil = Math.max(sparedUntil, System.nanoTime() + SPARED_TIMES * nanos);
+            }
+        }
+    }
+
     private void run() {
         List<Request> requests = new ArrayList<>();
         while (take(requests)) {
+            long begun = System.nanoTime();
             boolean working = !requests.isEmpty() && replica.write(() -> attempt(requests));
+            took(System.nanoTime() - begun);
             requests.clear();
             if (!working) {
                 suspend();

@@ -24,8 +24,9 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
- * Interrupts each {@link SimulatedProcedure} before and after each of its steps, with each fault of each node. {@link
- * SimulationChecks} and {@link SimulatedClients} watch meanwhile, and in the end the {@link SimulationGoal} is reached.
+ * Interrupts each {@link SimulatedProcedure} before and after each of its steps, with each fault of each node.
+ * {@link SimulationChecks} and {@link SimulatedClients} watch meanwhile, and in the end the {@link SimulationGoal} is
+ * reached.
  *
  * <p>{@code -Dstave.interruption=ADD/2/7/3/KILL/never} plays one case and prints what happens. It names the procedure,
  * the shards, the moment and the node. A regular expression such as {@code ADD/.*} plays several.
