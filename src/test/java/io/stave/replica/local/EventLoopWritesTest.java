@@ -191,7 +191,11 @@ class EventLoopWritesTest {
                     if (fails.getAndSet(false)) {
                         reopened.complete(true);
                     }
-                    return failing(Stave.open(directory.resolve("store"), Options.defaults()), fails);
+                    return failing(
+                            Stave.open(
+                                    directory.resolve("store"),
+                                    Options.defaults().durability(Durability.OS)),
+                            fails);
                 },
                 directory.resolve("unused"),
                 InstantSource.system(),
