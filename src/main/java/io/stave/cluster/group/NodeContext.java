@@ -5,6 +5,7 @@ import io.stave.cluster.machine.Machine;
 import io.stave.cluster.node.HandOffStore;
 import io.stave.cluster.wire.TransferPace;
 import io.stave.replica.KeyWatch;
+import io.stave.replica.Scans;
 import io.stave.replica.procedures.Procedures;
 import io.stave.service.Namespace;
 import java.nio.file.Path;
@@ -16,6 +17,7 @@ import java.util.concurrent.atomic.AtomicLong;
  * What all groups of replicas on a node share.
  *
  * @param workers for what may wait for a disk
+ * @param scans the same for what may read all keys
  * @param pace how fast data goes to new replicas
  * @param handOffs what entries of the log have to note
  * @param quotas how many bytes of keys and values a namespace may have, where that is limited
@@ -27,6 +29,7 @@ import java.util.concurrent.atomic.AtomicLong;
  */
 public record NodeContext(
         Executor workers,
+        Executor scans,
         Machine machine,
         ClusterClock clock,
         LogStore log,
@@ -48,6 +51,7 @@ public record NodeContext(
             Path root, Executor workers, Machine machine, Map<Namespace, Long> quotas, String region) {
         return new NodeContext(
                 workers,
+                new Scans(workers),
                 machine,
                 new ClusterClock(machine::millis, System::nanoTime),
                 new LogStore(root, machine),

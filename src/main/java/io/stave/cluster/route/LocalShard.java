@@ -29,6 +29,7 @@ import io.stave.service.Value;
 import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
 import java.util.function.BooleanSupplier;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
@@ -349,8 +350,9 @@ public final class LocalShard implements Shard, KeyWatch.Watched, AutoCloseable 
 
     @Override
     public <T> CompletableFuture<T> ask(Question<T> question, Consistency consistency, Deadline deadline) {
-        return source(consistency, deadline)
-                .thenCompose(replica -> question.answer(replica, context.node().workers()));
+        Executor on =
+                question.readsAll() ? context.node().scans() : context.node().workers();
+        return source(consistency, deadline).thenCompose(replica -> question.answer(replica, on));
     }
 
     @Override

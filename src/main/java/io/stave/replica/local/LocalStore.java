@@ -16,6 +16,7 @@ import io.stave.replica.KeyWatch;
 import io.stave.replica.KeyWatch.Watched;
 import io.stave.replica.Replica;
 import io.stave.replica.ReplicaState;
+import io.stave.replica.Scans;
 import io.stave.replica.ShardUnion;
 import io.stave.replica.procedures.Procedures;
 import io.stave.replica.procedures.Turns;
@@ -72,6 +73,7 @@ public final class LocalStore implements KeyValueService {
 
     private final Path checkpoint;
     private final ExecutorService workers;
+    private final Scans scans;
     private final Housekeeping housekeeping = new Housekeeping();
     private final Turns turns = new Turns();
     private final Procedures procedures = new Procedures();
@@ -162,6 +164,7 @@ public final class LocalStore implements KeyValueService {
         this.checkpoint = checkpoint;
         this.clock = clock;
         this.workers = Executors.newFixedThreadPool(WORKERS, daemons("stave-worker-"));
+        this.scans = new Scans(workers);
         this.replica = new Replica(opener, this::append, workers, quotas);
         this.log = new LocalLog(replica, watch, clock::millis, this::reopen, eventLoop);
         this.feed = new StoreFeed(replica::store, replica::version, workers);
@@ -330,7 +333,7 @@ public final class LocalStore implements KeyValueService {
             int limit,
             boolean values,
             Consistency consistency) {
-        return work(() -> replica.list(Slots.ALL, namespace, prefix, after, limit, values));
+        return work(workers, () -> replica.list(Slots.ALL, namespace, prefix, after, limit, values));
     }
 
     @Override
@@ -366,26 +369,26 @@ public final class LocalStore implements KeyValueService {
 
     @Override
     public CompletableFuture<Long> count(Namespace namespace, Consistency consistency) {
-        return work(() -> replica.count(Slots.ALL, namespace));
+        return work(scans, () -> replica.count(Slots.ALL, namespace));
     }
 
     @Override
     public CompletableFuture<List<Namespace>> namespaces() {
-        return work(() -> replica.namespaces(Slots.ALL));
+        return work(scans, () -> replica.namespaces(Slots.ALL));
     }
 
     @Override
     public CompletableFuture<Long> clear(Namespace namespace) {
-        return work(() -> replica.clear(Slots.ALL, namespace));
+        return work(scans, () -> replica.clear(Slots.ALL, namespace));
     }
 
     private interface Work<T> {
         T get();
     }
 
-    private <T> CompletableFuture<T> work(Work<T> work) {
+    private static <T> CompletableFuture<T> work(Executor on, Work<T> work) {
         CompletableFuture<T> answer = new CompletableFuture<>();
-        workers.execute(() -> {
+        on.execute(() -> {
             try {
                 answer.complete(work.get());
             } catch (RuntimeException | OutOfMemoryError e) {
@@ -425,7 +428,7 @@ public final class LocalStore implements KeyValueService {
 
     @Override
     public CompletableFuture<CheckpointReport> checkpoint() {
-        return work(() -> replica.checkpoint(checkpoint));
+        return work(workers, () -> replica.checkpoint(checkpoint));
     }
 
     @Override

@@ -25,6 +25,7 @@ public final class SimulatedMember {
     public static NodeContext node(Path root, Machine machine) {
         NodeContext node = new NodeContext(
                 Runnable::run,
+                Runnable::run,
                 machine,
                 new ClusterClock(machine::millis, machine::nanos),
                 new LogStore(root, machine),
