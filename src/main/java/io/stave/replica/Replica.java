@@ -57,6 +57,12 @@ public final class Replica extends ReplicaReads implements AutoCloseable {
     /** So much memory a replica keeps for batches: a node may have many of them, most of which are idle. */
     private static final int KEPT_FOR_BATCHES = 256 << 10;
 
+    /**
+     * For so long after their expiry values are kept for a new shard's replicas, or one node that is down would fill
+     * the disks of the others. Who comes later gets the data from the shard's leader.
+     */
+    private static final long MOST_RETAINED_MILLIS = 600_000;
+
     private final Supplier<Stave> opener;
     private final Usage usage;
     private final Round.Encoder encoder;
@@ -78,7 +84,7 @@ public final class Replica extends ReplicaReads implements AutoCloseable {
     private final InstantSource clock = new RetainingClock() {
         @Override
         public long retainsAfter() {
-            return dividedAt;
+            return Math.max(dividedAt, time() - MOST_RETAINED_MILLIS);
         }
 
         @Override

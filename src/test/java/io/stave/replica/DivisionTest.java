@@ -173,6 +173,19 @@ class DivisionTest {
     }
 
     @Test
+    void aReplicaThatIsNeverMadeDoesNotKeepExpiredKeysForEver() {
+        try (Replica parent = open("parent")) {
+            apply(parent, new Put(KEY, new byte[1], null, NOW + 1_000, Condition.NONE, false));
+            apply(parent, DIVIDE);
+            tick(parent, NOW + 3_600_000);
+            var unusedReport = parent.store().merge();
+            try (Replica late = child(parent, "late")) {
+                assertNull(late.get(KEY));
+            }
+        }
+    }
+
+    @Test
     void aParentKeepsExpiredKeysThroughARestartUntilAllReplicasAreMade() {
         try (Replica parent = open("parent")) {
             apply(parent, new Put(KEY, new byte[1], null, NOW + 1_000, Condition.NONE, false));

@@ -391,7 +391,7 @@ public final class LocalStore implements KeyValueService {
         on.execute(() -> {
             try {
                 answer.complete(work.get());
-            } catch (RuntimeException | OutOfMemoryError e) {
+            } catch (RuntimeException | Error e) {
                 answer.completeExceptionally(ServiceException.refusal(ServiceException.cause(e)));
             }
         });
