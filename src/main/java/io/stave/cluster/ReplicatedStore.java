@@ -18,6 +18,7 @@ import io.stave.cluster.control.Placement;
 import io.stave.cluster.control.Recovery;
 import io.stave.cluster.group.Member;
 import io.stave.cluster.group.NodeContext;
+import io.stave.cluster.group.VoteRequests;
 import io.stave.cluster.handoff.HandOffs;
 import io.stave.cluster.handoff.Others;
 import io.stave.cluster.machine.Machine;
@@ -187,6 +188,7 @@ public final class ReplicatedStore implements KeyValueService {
         this.node = NodeContext.of(root, workers, machine, quotas, region);
         this.node.epoch().set(file.epoch());
         RaftRpcServerFactory.addRaftRequestProcessors(listener, network.workers(), network.workers(), Runnable::run);
+        listener.registerProcessor(new VoteRequests(network.workers()));
         NodeManager.getInstance().addAddress(self.getEndpoint());
         try {
             this.shards = new Shards(root, self, node, network, membership::requireNotRemoved, listener::disconnect);

@@ -6,15 +6,19 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import com.alipay.sofa.jraft.Iterator;
 import com.alipay.sofa.jraft.NodeManager;
 import com.alipay.sofa.jraft.RaftServiceFactory;
 import com.alipay.sofa.jraft.conf.Configuration;
 import com.alipay.sofa.jraft.core.NodeImpl;
 import com.alipay.sofa.jraft.core.State;
+import com.alipay.sofa.jraft.core.StateMachineAdapter;
 import com.alipay.sofa.jraft.entity.PeerId;
 import com.alipay.sofa.jraft.entity.Task;
 import com.alipay.sofa.jraft.option.BootstrapOptions;
+import com.alipay.sofa.jraft.rpc.RpcRequests.RequestVoteRequest;
 import com.alipay.sofa.jraft.rpc.RpcRequests.RequestVoteResponse;
+import com.alipay.sofa.jraft.storage.snapshot.SnapshotReader;
 import io.stave.Stave;
 import io.stave.cluster.machine.Machine;
 import io.stave.cluster.wire.Authority;
@@ -93,6 +97,47 @@ class JRaftInternalsTest {
         RequestVoteResponse answer = (RequestVoteResponse) JRaftInternals.raiseTerm(node, context, 1L << 32);
         assertEquals(1L << 32, answer.getTerm());
         assertEquals(State.STATE_FOLLOWER, node.getNodeState());
+    }
+
+    private static boolean grantsPreVote(NodeImpl voter, long lastIndex) {
+        RequestVoteRequest request = RequestVoteRequest.newBuilder()
+                .setGroupId(voter.getGroupId())
+                .setServerId("127.0.0.1:3")
+                .setPeerId(SELF.toString())
+                .setTerm(100)
+                .setLastLogTerm(1)
+                .setLastLogIndex(lastIndex)
+                .setPreVote(true)
+                .build();
+        return ((RequestVoteResponse) new VoteRequests(Runnable::run).processRequest0(voter, request, null))
+                .getGranted();
+    }
+
+    @Test
+    void aVoterJudgesAnUnknownCandidateByItsLog() throws Exception {
+        assertFalse(grantsPreVote(node, 10), "a node that is in no group has no vote");
+        node.shutdown();
+        node.join();
+        log.close();
+        log = context.node().log().open();
+        Stave.open(ReplicaMachine.data(directory)).close();
+        Member.found(context, new Configuration(List.of(SELF, new PeerId("127.0.0.1", 2))), 5);
+        node = (NodeImpl) RaftServiceFactory.createRaftNode(context.name(), SELF);
+        MemberOptions options = MemberOptions.of(context, new RaftLog(log, 1), network, List::of);
+        options.setFsm(new StateMachineAdapter() {
+            @Override
+            public void onApply(Iterator entries) {
+                throw new AssertionError("nobody leads");
+            }
+
+            @Override
+            public boolean onSnapshotLoad(SnapshotReader reader) {
+                return true;
+            }
+        });
+        assertTrue(node.init(options));
+        assertTrue(grantsPreVote(node, 10));
+        assertFalse(grantsPreVote(node, 4), "its log is shorter");
     }
 
     @Test
