@@ -263,7 +263,7 @@ public final class Member implements AutoCloseable {
         return members;
     }
 
-    static Configuration configuration(NodeImpl node) {
+    private static Configuration configuration(NodeImpl node) {
         Configuration known = node.getCurrentConf();
         return known == null ? new Configuration() : known;
     }

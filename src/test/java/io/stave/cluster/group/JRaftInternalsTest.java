@@ -24,6 +24,7 @@ import io.stave.cluster.machine.Machine;
 import io.stave.cluster.wire.Authority;
 import io.stave.cluster.wire.Network;
 import io.stave.cluster.wire.TransferPace;
+import io.stave.cluster.wire.VoteRequests;
 import java.io.InputStream;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;

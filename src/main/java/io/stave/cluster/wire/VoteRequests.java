@@ -1,5 +1,6 @@
-package io.stave.cluster.group;
+package io.stave.cluster.wire;
 
+import com.alipay.sofa.jraft.conf.Configuration;
 import com.alipay.sofa.jraft.core.NodeImpl;
 import com.alipay.sofa.jraft.entity.PeerId;
 import com.alipay.sofa.jraft.rpc.RaftServerService;
@@ -24,7 +25,8 @@ public final class VoteRequests extends RequestVoteRequestProcessor {
     @Override
     public Message processRequest0(RaftServerService service, RequestVoteRequest request, RpcRequestClosure done) {
         NodeImpl node = (NodeImpl) service;
-        if (!request.getPreVote() || Member.configuration(node).contains(PeerId.parsePeer(request.getServerId()))) {
+        Configuration known = node.getCurrentConf();
+        if (!request.getPreVote() || known == null || known.contains(PeerId.parsePeer(request.getServerId()))) {
             return super.processRequest0(service, request, done);
         }
         // A pre-vote binds nobody, so it can be asked in this node's own name, which a node without a vote still
