@@ -32,6 +32,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.function.BooleanSupplier;
 import java.util.function.Function;
+import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /** A group of which this node has a replica: reads are answered here, writes wherever the leader is. */
@@ -196,12 +197,12 @@ public final class LocalShard implements Shard, KeyWatch.Watched, AutoCloseable 
         if (consistency == Consistency.ONE) {
             return here(replica -> {
                 Value value = replica.get(key);
-                return isOver(value, surelyNow()) ? null : value;
+                return isOver(value, this::surelyNow) ? null : value;
             });
         }
         return upToDate(deadline).thenCompose(replica -> {
             Value value = replica.get(key);
-            return isOver(value, now())
+            return isOver(value, this::now)
                     ? afterNow(deadline).thenApply(later -> later.get(key))
                     : CompletableFuture.completedFuture(value);
         });
@@ -225,10 +226,10 @@ public final class LocalShard implements Shard, KeyWatch.Watched, AutoCloseable 
     }
 
     /** Whether a value has expired by now, though not by the time of the log. */
-    private boolean isOver(@Nullable Value value, long now) {
+    private boolean isOver(@Nullable Value value, LongSupplier now) {
         return value != null
                 && value.expiry() != Value.NEVER
-                && value.expiry() <= replica().state().timeOfDay(now);
+                && value.expiry() <= replica().state().timeOfDay(now.getAsLong());
     }
 
     /** Keys expire by the time of the log, which stands still while nobody writes. */
@@ -312,8 +313,9 @@ public final class LocalShard implements Shard, KeyWatch.Watched, AutoCloseable 
     private CompletableFuture<Outcome> get(Transaction reads, Deadline deadline) {
         return upToDate(deadline).thenCompose(replica -> {
             Outcome outcome = replica.get(reads, 0);
-            boolean isOver = outcome.results().stream().anyMatch(result -> isOver(result.value(), now()))
-                    || reads.requirements().stream().anyMatch(required -> isOver(replica.get(required.key()), now()));
+            boolean isOver = outcome.results().stream().anyMatch(result -> isOver(result.value(), this::now))
+                    || reads.requirements().stream()
+                            .anyMatch(required -> isOver(replica.get(required.key()), this::now));
             return isOver
                     ? afterNow(deadline).thenApply(later -> later.get(reads, 0))
                     : CompletableFuture.completedFuture(outcome);

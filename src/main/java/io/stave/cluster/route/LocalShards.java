@@ -63,7 +63,7 @@ public final class LocalShards implements AutoCloseable {
 
     private static final int SECONDS_BETWEEN_CLEANINGS = 10;
 
-    /** A replica that is made so much later than its group may lack expired keys: the first release drops them. */
+    /** A replica that is made so much later than its group may lack expired keys: parents drop them in the end. */
     private static final long LATE_MILLIS = TimeUnit.MINUTES.toMillis(1);
 
     /** For so many seconds such a replica waits to hear who leads the group. */
