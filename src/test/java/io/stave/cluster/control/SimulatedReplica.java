@@ -2,6 +2,7 @@ package io.stave.cluster.control;
 
 import com.alipay.sofa.jraft.entity.PeerId;
 import io.stave.cluster.control.SimulatedEntry.Members;
+import io.stave.cluster.wire.VoteRequests;
 import io.stave.service.Transaction;
 import io.stave.service.Transaction.Outcome;
 import java.util.ArrayList;
@@ -163,12 +164,22 @@ final class SimulatedReplica {
         }
     }
 
-    /** As in the engine, only a leader that was heard lately keeps it from voting, not a candidacy of its own. */
+    /** A candidate that is told to take over asks for no pre-votes, so its log alone counts. */
     private boolean supports(SimulatedReplica candidate, boolean isTold) {
         return last != null
-                && members().all().contains(candidate.name)
                 && candidate.last.isAsNewAs(last)
-                && (isTold || !leads && (leader == null || now() - heard > SILENT_MILLIS / 2));
+                && (isTold || grantsPreVote(candidate));
+    }
+
+    /**
+     * As with {@link VoteRequests}, a replica refuses a candidate that it does not know as a voter only if it has no
+     * vote itself. As in the engine, a leader that was heard lately keeps it from voting, a candidacy of its own not.
+     */
+    private boolean grantsPreVote(SimulatedReplica candidate) {
+        List<PeerId> voters = members().voters();
+        return (voters.contains(candidate.name) || voters.contains(name))
+                && !leads
+                && (leader == null || now() - heard > SILENT_MILLIS / 2);
     }
 
     /** Goes on to a term in which another one leads, or nobody yet. */
