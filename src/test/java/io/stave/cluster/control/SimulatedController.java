@@ -107,7 +107,7 @@ final class SimulatedController implements Cluster {
     }
 
     ShardView view() {
-        return new ShardView(home().members().voters(), home().members().learners(), node.replicas());
+        return new ShardView(home().members().voters(), home().members().learners(), node.peers.replicas());
     }
 
     private ClusterState state() {
@@ -115,8 +115,8 @@ final class SimulatedController implements Cluster {
                 node.name,
                 node.region,
                 view(),
-                node.reports(),
-                node.silent(),
+                node.peers.reports(),
+                node.peers.silent(),
                 applicants.ready(),
                 applicants.wishes(),
                 regions(),

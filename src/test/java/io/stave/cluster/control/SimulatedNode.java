@@ -1,26 +1,19 @@
 package io.stave.cluster.control;
 
-import com.alipay.sofa.jraft.entity.LogId;
 import com.alipay.sofa.jraft.entity.PeerId;
 import com.alipay.sofa.jraft.util.Endpoint;
-import io.stave.cluster.group.Comparison.Result;
 import io.stave.cluster.group.Forms;
 import io.stave.cluster.group.GroupContext;
 import io.stave.cluster.members.Report;
 import io.stave.cluster.node.Epochs;
 import io.stave.cluster.node.NodeFile;
 import io.stave.cluster.node.NodeFile.State;
-import io.stave.cluster.route.ShardState;
-import io.stave.service.MemberState;
-import io.stave.service.MemberState.Data;
 import io.stave.service.Offspring;
 import io.stave.service.ServiceException;
 import io.stave.service.ServiceException.Reason;
 import java.util.ArrayList;
 import java.util.HashSet;
-import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
@@ -37,22 +30,12 @@ final class SimulatedNode {
     /** For so long somebody waits for an answer, and a request is good. */
     static final int PATIENCE_MILLIS = 5_000;
 
-    private static final int SILENT_MILLIS = 3_000;
     private static final int SECONDS_ALONE = 5;
     private static final int LATE_MILLIS = 60_000;
     private static final int EPOCH_BITS = 32;
-    private static final Result NOTHING = new Result(0, "");
 
     /** What a node says of itself. */
     record Introduction(PeerId name, Epochs epochs, List<PeerId> members, Report report) {}
-
-    /** What is known of another member. */
-    private static final class Peer {
-        private long heard;
-        private boolean hasAnswered;
-        private boolean isAsked;
-        private @Nullable Report said;
-    }
 
     final Simulation simulation;
     final int number;
@@ -89,7 +72,7 @@ final class SimulatedNode {
     private long pausedUntil;
     private int secondsAlone;
     private boolean isAsking;
-    private final Map<PeerId, Peer> peers = new LinkedHashMap<>();
+    final SimulatedPeers peers = new SimulatedPeers(this);
     SimulatedController controller = new SimulatedController(this);
 
     /** Only nodes on the same side reach each other. */
@@ -137,7 +120,7 @@ final class SimulatedNode {
         pausedUntil = 0;
         secondsAlone = SECONDS_ALONE;
         isAsking = false;
-        peers.clear();
+        peers.forget();
         controller = new SimulatedController(this);
         home.start();
         shards.values().forEach(SimulatedReplica::start);
@@ -303,17 +286,7 @@ final class SimulatedNode {
         if (state.isOut()) {
             return;
         }
-        List<PeerId> all = home.members().all();
-        peers.keySet().retainAll(all);
-        for (PeerId peer : all) {
-            if (!peer.equals(name)) {
-                ask(peer, peers.computeIfAbsent(peer, unused -> {
-                    Peer begun = new Peer();
-                    begun.heard = simulation.now();
-                    return begun;
-                }));
-            }
-        }
+        peers.ask();
         lookForMembership();
         makeOffspring(home);
         List.copyOf(shards.values()).forEach(this::makeOffspring);
@@ -322,27 +295,12 @@ final class SimulatedNode {
         }
     }
 
-    private void ask(PeerId peer, Peer known) {
-        if (known.isAsked) {
-            return;
-        }
-        known.isAsked = true;
-        var unused = introduceTo(peer).whenComplete((said, failure) -> {
-            known.isAsked = false;
-            if (said != null && said.epochs.number() == epochs.number()) {
-                known.heard = simulation.now();
-                known.hasAnswered = true;
-                known.said = said.report;
-            }
-        });
-    }
-
     Introduction introduce() {
         return new Introduction(
                 name,
                 epochs,
                 home.members().all().isEmpty() ? known : home.members().all(),
-                report());
+                peers.ownReport());
     }
 
     /** Whether another node is to be listened to. This one stops if the cluster has gone on without it. */
@@ -377,7 +335,7 @@ final class SimulatedNode {
                 .noneMatch(member -> member.getEndpoint().equals(other.getEndpoint()));
     }
 
-    private CompletableFuture<Introduction> introduceTo(PeerId peer) {
+    CompletableFuture<Introduction> introduceTo(PeerId peer) {
         Introduction own = introduce();
         SimulatedNode other = simulation.nodes.get(peer.getEndpoint());
         return call(peer.getEndpoint(), () -> {
@@ -401,7 +359,7 @@ final class SimulatedNode {
     void begin(Epochs next, List<PeerId> members) {
         epochs = next;
         known = members;
-        peers.clear();
+        peers.forget();
         long term = next.number() << EPOCH_BITS;
         home.follow(term);
         shards.values().forEach(replica -> replica.follow(term));
@@ -508,94 +466,6 @@ final class SimulatedNode {
                 SimulatedReplica unused = shards.remove(shard);
             });
         }
-    }
-
-    /** What each node that answers has said of its replicas. */
-    Map<Endpoint, List<ShardState>> replicas() {
-        Map<Endpoint, List<ShardState>> replicas = new LinkedHashMap<>();
-        replicas.put(endpoint, states());
-        peers.forEach((peer, known) -> {
-            if (known.hasAnswered && answers(known)) {
-                replicas.put(peer.getEndpoint(), known.said.replicas());
-            }
-        });
-        return replicas;
-    }
-
-    Map<PeerId, Report> reports() {
-        Map<PeerId, Report> reports = new LinkedHashMap<>();
-        reports.put(name, report());
-        peers.forEach((peer, known) -> {
-            if (known.said != null) {
-                reports.put(peer, known.said);
-            }
-        });
-        return reports;
-    }
-
-    Set<PeerId> silent() {
-        Set<PeerId> silent = new HashSet<>();
-        peers.forEach((peer, known) -> {
-            if (!answers(known)) {
-                silent.add(peer);
-            }
-        });
-        return silent;
-    }
-
-    private boolean answers(Peer known) {
-        return simulation.now() - known.heard < SILENT_MILLIS;
-    }
-
-    private List<ShardState> states() {
-        List<ShardState> states = new ArrayList<>(shards.size());
-        for (SimulatedReplica replica : shards.values()) {
-            boolean isUnled = !replica.isLed() && replica.last != null;
-            states.add(new ShardState(
-                    replica.group,
-                    replica.name,
-                    replica.leads,
-                    replica.term,
-                    replica.members().voters(),
-                    replica.members().learners(),
-                    isUnled ? new LogId(replica.last.index, replica.last.term) : new LogId(),
-                    0,
-                    replica.applied == null ? 0 : replica.applied.index,
-                    0,
-                    simulation.checks.bytes(replica.group),
-                    "",
-                    replica.stopped,
-                    NOTHING));
-        }
-        return states;
-    }
-
-    private Report report() {
-        MemberState own = new MemberState(
-                endpoint.toString(),
-                true,
-                home.leads,
-                home.term,
-                home.applied == null ? 0 : home.applied.index,
-                0,
-                0,
-                0,
-                0,
-                0,
-                isShortOfSpace,
-                Data.EQUAL,
-                0,
-                "",
-                "",
-                "",
-                "",
-                shards.size(),
-                0,
-                0,
-                0,
-                region,
-                true);
-        return new Report(name.toString(), own, 0, 0, 0, 0, NOTHING, zone, weight, states(), true, 0, forms);
     }
 
     @Override
