@@ -123,6 +123,9 @@ final class InterruptionRun {
         }
         int number = moments++;
         if (interruption == null) {
+            if (moment.what().equals(SimulatedShutdown.END) && moment.node().leadsAny()) {
+                throw new Violation(moment.node() + " ends as a leader, though nothing has failed");
+            }
             note(number, moment);
         } else if (interruption.moment() == number) {
             simulation.tell(interruption.fault() + " of node " + interruption.node(), moment);

@@ -68,6 +68,7 @@ final class SimulatedNode {
 
     // The process.
     private boolean isUp;
+    boolean isStopping;
     private int life;
     private long pausedUntil;
     private int secondsAlone;
@@ -130,6 +131,7 @@ final class SimulatedNode {
 
     void stop() {
         isUp = false;
+        isStopping = false;
         life++;
         changed = simulation.now();
     }
@@ -156,6 +158,10 @@ final class SimulatedNode {
     /** Whether clients and people get an answer from it. */
     boolean isReachable() {
         return isRunning() && side == 0 && !state.isOut();
+    }
+
+    boolean leadsAny() {
+        return home.leads || shards.values().stream().anyMatch(replica -> replica.leads);
     }
 
     boolean hasData(int group, PeerId member) {

@@ -9,6 +9,7 @@ import io.stave.cluster.route.ShardMap;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
@@ -16,6 +17,7 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BooleanSupplier;
 import java.util.function.Function;
+import java.util.function.Predicate;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -42,6 +44,8 @@ final class SimulatedOperator {
     private final Set<SimulatedNode> dead = new LinkedHashSet<>();
 
     private final Set<SimulatedNode> unwanted = new LinkedHashSet<>();
+
+    private final Set<SimulatedNode> restarted = new HashSet<>();
 
     /** When a command may be given again. */
     private final Map<String, Long> waits = new HashMap<>();
@@ -163,38 +167,58 @@ final class SimulatedOperator {
         return isDone;
     }
 
-    /** Restarts one node after the other with the new release, each when all members are ready. */
+    /** Restarts all nodes with the new release. */
     boolean upgrade() {
-        List<SimulatedNode> members =
-                nodes().stream().filter(node -> member(node) != null).toList();
-        SimulatedNode old = members.stream()
-                .filter(node -> node.forms < Forms.LATEST)
-                .findFirst()
-                .orElse(null);
-        if (old != null && members.stream().allMatch(SimulatedOperator::isReady)) {
-            restart(old);
-        }
+        restartNext(node -> node.forms < Forms.LATEST);
         return status().records.forms() == Forms.LATEST;
+    }
+
+    /** Restarts each node once. */
+    boolean restart() {
+        restartNext(node -> !restarted.contains(node));
+        return members().stream().allMatch(node -> restarted.contains(node) && isReady(node));
+    }
+
+    private List<SimulatedNode> members() {
+        return nodes().stream().filter(node -> member(node) != null).toList();
+    }
+
+    /** Restarts a node when all members are ready: the leader if it is due, so that the lead is handed over often. */
+    private void restartNext(Predicate<SimulatedNode> isDue) {
+        List<SimulatedNode> members = members();
+        if (members.stream().allMatch(SimulatedOperator::isReady)) {
+            members.stream()
+                    .filter(isDue)
+                    .max(Comparator.comparing(node -> node.home.leads))
+                    .ifPresent(this::restart);
+        }
     }
 
     private static boolean isReady(SimulatedNode node) {
         return node.isReachable()
+                && !node.isStopping
                 && node.home.isLed()
                 && node.shards.values().stream().allMatch(SimulatedReplica::isLed);
     }
 
     private void restart(SimulatedNode node) {
-        simulation.interrupter.accept(new Moment(node, "is upgraded", false));
+        simulation.interrupter.accept(new Moment(node, "is restarted", false));
         if (node.isReachable()) {
-            simulation.tell("operator", "upgrades " + node);
-            clients.expectOutage();
-            node.stop();
-            node.forms = Forms.LATEST;
-            simulation.after(RESTART_MILLIS, () -> {
-                node.start();
-                simulation.interrupter.accept(new Moment(node, "is upgraded", true));
-            });
+            simulation.tell("operator", "restarts " + node);
+            new SimulatedShutdown(node, () -> startAgain(node)).begin();
         }
+    }
+
+    private void startAgain(SimulatedNode node) {
+        if (node.leadsAny()) {
+            clients.expectOutage();
+        }
+        node.forms = Forms.LATEST;
+        restarted.add(node);
+        simulation.after(RESTART_MILLIS, () -> {
+            node.start();
+            simulation.interrupter.accept(new Moment(node, "is restarted", true));
+        });
     }
 
     /** A node is lost before a procedure begins, which is to take it out of the cluster. */

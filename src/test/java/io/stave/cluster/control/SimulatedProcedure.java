@@ -93,6 +93,13 @@ enum SimulatedProcedure {
             return () -> true; // No cluster is at rest with a damaged replica.
         }
     },
+    /** One node after the other is stopped by {@code SIGTERM}, hands over what it leads, and is started again. */
+    RESTART(3, 0) {
+        @Override
+        BooleanSupplier begin(SimulatedOperator operator) {
+            return operator::restart;
+        }
+    },
     UPGRADE(3, 0) {
         @Override
         BooleanSupplier begin(SimulatedOperator operator) {

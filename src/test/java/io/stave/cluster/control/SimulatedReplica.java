@@ -62,6 +62,9 @@ final class SimulatedReplica {
     // In memory.
     boolean leads;
 
+    /** Whether it refuses writes, because its node is being stopped. */
+    boolean hasResigned;
+
     @Nullable
     PeerId leader;
 
@@ -89,6 +92,7 @@ final class SimulatedReplica {
     /** Forgets what was in memory only. */
     void start() {
         leads = false;
+        hasResigned = false;
         leader = null;
         change = null;
         next = null;
@@ -317,13 +321,27 @@ final class SimulatedReplica {
         return true;
     }
 
+    /** Whether no write waits for its answer here. */
+    boolean isDrained() {
+        return !leads || applied == last;
+    }
+
+    /** While the lead is handed over it knows of none; if nobody takes over, it leads again. */
+    boolean knowsLeader() {
+        return leader != null && next == null;
+    }
+
+    private boolean takesWrites() {
+        return leads && next == null && !hasResigned;
+    }
+
     private boolean isChanging() {
         return change != null || applied.term != term;
     }
 
     /** Completes with null if nothing was done, for this one does not lead. */
     CompletableFuture<Outcome> append(Transaction transaction) {
-        if (!leads || next != null) {
+        if (!takesWrites()) {
             return CompletableFuture.completedFuture(null);
         }
         last = last.next(term, transaction, now());
@@ -334,7 +352,7 @@ final class SimulatedReplica {
 
     /** Clients write so much. */
     void write(int count) {
-        if (leads && next == null) {
+        if (takesWrites()) {
             last = last.next(term, (long) count);
         }
     }
