@@ -1,5 +1,6 @@
 package io.stave.cluster.control;
 
+import io.stave.cluster.control.ChangesToTwo.Cause;
 import io.stave.cluster.control.Interruption.Fault;
 import io.stave.cluster.control.Simulation.Moment;
 import io.stave.cluster.control.Simulation.Violation;
@@ -68,8 +69,8 @@ final class InterruptionRun {
         return procedure.beginsWithOneCopy() && operator.hasLostAllCopies();
     }
 
-    boolean hasWaitedForOneOfTwo() {
-        return clients.hasWaitedForOneOfTwo();
+    Set<Cause> waits() {
+        return clients.waits();
     }
 
     private InterruptionRun play() {

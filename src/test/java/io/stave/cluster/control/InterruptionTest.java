@@ -4,6 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.fail;
 
 import io.stave.Proof;
+import io.stave.cluster.control.ChangesToTwo.Cause;
 import io.stave.cluster.control.Simulation.Violation;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -15,9 +16,9 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Predicate;
-import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
@@ -38,16 +39,9 @@ class InterruptionTest {
     private static final List<Integer> SHARDS = List.of(1, 2);
 
     /** A prime above the number of nodes and of faults, so that a sample meets all of them. */
-    private static final int STRIDE = 13;
+    private static final int STRIDE = 19;
 
     private static final int FAILURES_SHOWN = 30;
-
-    /**
-     * Exactly these cases break the promise of ten seconds, see {@link SimulatedClients#hasWaitedForOneOfTwo}. They
-     * have to keep all other promises, and to finish when the node is back or after {@code recover}.
-     */
-    private static final Pattern ONE_OF_TWO =
-            Pattern.compile("PRIMARY/([12]/(1[7-9]|2[0-7])/5|1/2[56]/4|2/4[3-5]/5)/.*");
 
     private static final List<Interruption> CASES = new ArrayList<>();
     private static final Set<Class<?>> KINDS = new HashSet<>();
@@ -56,7 +50,7 @@ class InterruptionTest {
     static void learnTheSteps() {
         CASES.clear();
         for (SimulatedProcedure procedure : SimulatedProcedure.values()) {
-            SHARDS.stream().filter(procedure::isPossible).forEach(shards -> learn(procedure, shards));
+            SHARDS.stream().filter(procedure::isPlayed).forEach(shards -> learn(procedure, shards));
         }
     }
 
@@ -87,16 +81,19 @@ class InterruptionTest {
         }
         Map<Interruption, Throwable> failures = new ConcurrentHashMap<>();
         AtomicInteger lost = new AtomicInteger();
+        Map<Cause, Integer> waits = new ConcurrentSkipListMap<>();
         chosen.parallelStream().forEach(one -> {
             try {
-                lost.addAndGet(play(one).hasLostOnlyCopy() ? 1 : 0);
+                InterruptionRun run = play(one);
+                lost.addAndGet(run.hasLostOnlyCopy() ? 1 : 0);
+                run.waits().forEach(cause -> waits.merge(cause, 1, Integer::sum));
             } catch (Violation | RuntimeException e) {
                 failures.put(one, e);
             }
         });
         System.out.printf(
-                "%d of %d interruptions; in %d the only copy of some data is lost with its node%n",
-                chosen.size(), CASES.size(), lost.get());
+                "%d of %d interruptions; in %d the only copy of some data is lost with its node; waits for one of two: %s%n",
+                chosen.size(), CASES.size(), lost.get(), waits);
         List<Interruption> failed =
                 chosen.stream().filter(failures::containsKey).toList();
         if (!failed.isEmpty()) {
@@ -106,9 +103,9 @@ class InterruptionTest {
 
     private static InterruptionRun play(Interruption one) {
         InterruptionRun run = InterruptionRun.of(one, false);
-        boolean isKnown = ONE_OF_TWO.matcher(one.toString()).matches();
-        if (run.hasWaitedForOneOfTwo() != isKnown) {
-            throw new Violation(isKnown ? "it is listed in ONE_OF_TWO, but goes on" : "it waits for one of two voters");
+        // The known fault is borne only where somebody asks for two voters. All other promises hold there too.
+        if (run.waits().contains(Cause.FAILED_UNNOTICED) && !one.procedure().endsWithTwo()) {
+            throw new Violation("a group changes to two voters, one of which has failed before");
         }
         return run;
     }

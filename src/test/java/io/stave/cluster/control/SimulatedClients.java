@@ -1,10 +1,14 @@
 package io.stave.cluster.control;
 
 import com.alipay.sofa.jraft.entity.PeerId;
+import io.stave.cluster.control.ChangesToTwo.Cause;
 import io.stave.cluster.control.Simulation.Violation;
+import java.util.EnumSet;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
 
 /** Write to each group once a second, and fail if one acknowledges nothing though most of its voters with data live. */
 final class SimulatedClients {
@@ -21,6 +25,7 @@ final class SimulatedClients {
         private long acknowledged;
         private long withoutMajority;
         private long withOneOfTwo;
+        private @Nullable Cause cause;
 
         Seen(SimulatedEntry last, long now) {
             this.last = last;
@@ -32,7 +37,7 @@ final class SimulatedClients {
     private final Simulation simulation;
     private final Map<Integer, Seen> groups = new HashMap<>();
     private long fault;
-    private boolean hasWaitedForOneOfTwo;
+    private final Set<Cause> waits = EnumSet.noneOf(Cause.class);
 
     SimulatedClients(Simulation simulation) {
         this.simulation = simulation;
@@ -44,12 +49,9 @@ final class SimulatedClients {
         fault = simulation.now();
     }
 
-    /**
-     * Whether a group has stood still because it went from three voters to two, one of which had failed unnoticed. The
-     * change is never acknowledged, so two of the three live.
-     */
-    boolean hasWaitedForOneOfTwo() {
-        return hasWaitedForOneOfTwo;
+    /** Why groups have stood still for too long in a change from three voters to two. */
+    Set<Cause> waits() {
+        return waits;
     }
 
     private void write() {
@@ -78,15 +80,16 @@ final class SimulatedClients {
             return;
         }
         List<PeerId> newest = simulation.newestVoters(group);
-        if (newest.size() == 2 && last.members.voters().size() == 3 && !hasMajority(group, newest)) {
+        if (ChangesToTwo.isOne(last.members.voters(), newest) && !hasMajority(group, newest)) {
+            seen.cause = simulation.changesToTwo.cause(group, newest);
             seen.withOneOfTwo = now;
         }
         if (isOverdue(Math.max(fault, seen.withoutMajority))) {
-            if (isOverdue(seen.withOneOfTwo)) {
+            if (seen.cause == null || isOverdue(seen.withOneOfTwo)) {
                 throw new Violation(
                         "group " + group + " acknowledges nothing, though most voters with data live: " + last.members);
             }
-            hasWaitedForOneOfTwo = true;
+            waits.add(seen.cause);
         }
     }
 

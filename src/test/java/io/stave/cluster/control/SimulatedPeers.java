@@ -159,6 +159,7 @@ final class SimulatedPeers {
                 0,
                 node.region,
                 true);
-        return new Report(node.name.toString(), own, 0, 0, 0, 0, NOTHING, node.zone, node.weight, states(), true, 0, node.forms);
+        return new Report(
+                node.name.toString(), own, 0, 0, 0, 0, NOTHING, node.zone, node.weight, states(), true, 0, node.forms);
     }
 }

@@ -48,6 +48,18 @@ enum SimulatedProcedure {
             return () -> operator.remove(node);
         }
     },
+    REMOVE_TO_TWO(3, 0) {
+        @Override
+        BooleanSupplier begin(SimulatedOperator operator) {
+            return REMOVE.begin(operator);
+        }
+    },
+    REMOVE_LEADER_TO_TWO(3, 0) {
+        @Override
+        BooleanSupplier begin(SimulatedOperator operator) {
+            return REMOVE_LEADER.begin(operator);
+        }
+    },
     REPLACE_LEADER(3, 0) {
         @Override
         BooleanSupplier begin(SimulatedOperator operator) {
@@ -70,10 +82,16 @@ enum SimulatedProcedure {
             return () -> true; // The operator recovers whenever a majority is lost.
         }
     },
-    PRIMARY(3, 2) {
+    PRIMARY(3, 3) {
         @Override
         BooleanSupplier begin(SimulatedOperator operator) {
             return () -> operator.makePrimary(FAR);
+        }
+    },
+    PRIMARY_TO_TWO(3, 2) {
+        @Override
+        BooleanSupplier begin(SimulatedOperator operator) {
+            return PRIMARY.begin(operator);
         }
     },
     /** One shard more. */
@@ -134,9 +152,19 @@ enum SimulatedProcedure {
         return (far == 0 || operator.makePrimary(NEAR)) && (shards == 1 || operator.divide(shards));
     }
 
-    /** The group of all nodes repairs itself, without the controller. */
-    boolean isPossible(int shards) {
-        return this != REPAIR || shards > 1;
+    /** Whether it has cases with so many shards. */
+    boolean isPlayed(int shards) {
+        return switch (this) {
+            case REPAIR -> shards > 1; // The group of all nodes repairs itself, without the controller.
+            case PRIMARY -> shards > 1; // The costliest one; home takes the same steps as with one shard.
+            case PRIMARY_TO_TWO -> shards == 1; // Shards change regions in PRIMARY, and go to two in REMOVE_TO_TWO.
+            default -> true;
+        };
+    }
+
+    /** Whether the operator asks for two voters. */
+    boolean endsWithTwo() {
+        return this == REMOVE_TO_TWO || this == REMOVE_LEADER_TO_TWO || this == PRIMARY_TO_TWO;
     }
 
     /** Whether some data is on one node alone when it begins, and so is lost with that node. */

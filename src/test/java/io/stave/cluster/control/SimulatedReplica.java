@@ -2,6 +2,7 @@ package io.stave.cluster.control;
 
 import com.alipay.sofa.jraft.entity.PeerId;
 import io.stave.cluster.control.SimulatedEntry.Members;
+import io.stave.cluster.control.Simulation.Moment;
 import io.stave.cluster.wire.VoteRequests;
 import io.stave.service.Transaction;
 import io.stave.service.Transaction.Outcome;
@@ -170,9 +171,7 @@ final class SimulatedReplica {
 
     /** A candidate that is told to take over asks for no pre-votes, so its log alone counts. */
     private boolean supports(SimulatedReplica candidate, boolean isTold) {
-        return last != null
-                && candidate.last.isAsNewAs(last)
-                && (isTold || grantsPreVote(candidate));
+        return last != null && candidate.last.isAsNewAs(last) && (isTold || grantsPreVote(candidate));
     }
 
     /**
@@ -288,6 +287,11 @@ final class SimulatedReplica {
         SimulatedReplica other = change.adding == null ? null : node.reach(change.adding, group);
         if (change.adding == null || other != null && other.term <= term && other.take(this)) {
             node.simulation.checks.changes(this, change.next);
+            if (ChangesToTwo.isOne(members().voters(), change.next.voters())) {
+                // The one change in the middle of which a single fault stops the group.
+                Moment moment = new Moment(node, "appends the change of group " + group + " to two voters", true);
+                node.after(0, () -> node.simulation.interrupter.accept(moment));
+            }
             last = last.next(term, change.next);
             change.entry = last;
         } else if (other != null) {
@@ -386,6 +390,9 @@ final class SimulatedReplica {
         }
         if (wanted.equals(members())) {
             return CompletableFuture.completedFuture(null);
+        }
+        if (ChangesToTwo.isOne(members().voters(), wanted.voters())) {
+            node.simulation.changesToTwo.begun(this, wanted.voters());
         }
         change = new Change(wanted, adding, new CompletableFuture<>(), now());
         return change.done;

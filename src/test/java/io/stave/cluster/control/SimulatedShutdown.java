@@ -85,7 +85,8 @@ final class SimulatedShutdown {
         Set<PeerId> silent = node.peers.silent();
         return node.home.members().voters().stream()
                 .filter(voter -> !voter.equals(node.name) && reports.containsKey(voter) && !silent.contains(voter))
-                .max(Comparator.comparingLong(voter -> reports.get(voter).state().applied()))
+                .max(Comparator.comparingLong(
+                        voter -> reports.get(voter).state().applied()))
                 .orElse(null);
     }
 

@@ -65,6 +65,7 @@ final class Simulation {
 
     final long seed;
     final SimulationChecks checks = new SimulationChecks(this);
+    final ChangesToTwo changesToTwo = new ChangesToTwo();
 
     /** By their addresses. */
     final Map<Endpoint, SimulatedNode> nodes = new LinkedHashMap<>();
