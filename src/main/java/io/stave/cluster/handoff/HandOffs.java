@@ -55,6 +55,7 @@ public final class HandOffs implements AutoCloseable {
 
     private final LogTimes times;
     private final HandOffDelivery delivery;
+    private final OvertakenWrites overtaken;
 
     /**
      * Opens what is left from before.
@@ -72,6 +73,7 @@ public final class HandOffs implements AutoCloseable {
         this.isMember = isMember;
         this.times = new LogTimes(node.machine()::nanos, shards.home().context().clock()::ofEntry);
         this.delivery = new HandOffDelivery(self, node, shards, others, router, isMember, times);
+        this.overtaken = new OvertakenWrites(isMember);
         others.serve(KEEP, request -> {
             Item copy = decode(Fields.text(request, ITEM));
             store.add(copy);
@@ -154,6 +156,10 @@ public final class HandOffs implements AutoCloseable {
 
     private void giveUp(Item item) {
         try {
+            LocalShard here = shards.local(router.number(item.write().key()));
+            if (here != null) {
+                overtaken.add(item, here);
+            }
             store.remove(item);
         } catch (ServiceException e) {
             // Likewise.
@@ -203,7 +209,8 @@ public final class HandOffs implements AutoCloseable {
     /** Reads a key at {@link Consistency#ONE}: as this node has it, and as its hand-off will leave it. */
     public CompletableFuture<@Nullable Value> get(Key key) {
         try {
-            Item item = store.get(key);
+            Item waiting = store.get(key); // First, for a write is among the overtaken before it leaves the store.
+            Item item = waiting == null ? overtaken.get(key) : waiting;
             if (item == null) {
                 return router.get(key, Consistency.ONE);
             }
