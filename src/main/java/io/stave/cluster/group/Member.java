@@ -146,6 +146,7 @@ public final class Member implements AutoCloseable {
             node = starting;
             RaftLog entries = context.node().log().of(context.number());
             entries.keep(replica::applied);
+            entries.onDamage(context::damaged);
             ReplicaMachine machine = new ReplicaMachine(context, replica, starting::getLastAppliedLogIndex);
             if (takesPart) {
                 MemberOptions options = MemberOptions.of(context, entries, network, () -> members(starting));

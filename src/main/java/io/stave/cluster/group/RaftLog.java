@@ -12,6 +12,7 @@ import com.alipay.sofa.jraft.error.LogEntryCorruptedException;
 import com.alipay.sofa.jraft.option.LogStorageOptions;
 import com.alipay.sofa.jraft.storage.LogStorage;
 import io.stave.Batch;
+import io.stave.CorruptionException;
 import io.stave.Durability;
 import io.stave.Range;
 import io.stave.ReadOnlyStave;
@@ -30,6 +31,7 @@ import java.util.TreeSet;
 import java.util.concurrent.ConcurrentNavigableMap;
 import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Consumer;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
@@ -75,6 +77,7 @@ public final class RaftLog implements LogStorage {
     private volatile String failure = "";
     private volatile boolean contradicted;
     private volatile LongSupplier applied = () -> 0;
+    private volatile Consumer<String> damaged = what -> {};
 
     /** The last entry that a snapshot has taken the place of, if there is none behind it. */
     private volatile LogId cut = new LogId();
@@ -222,6 +225,9 @@ public final class RaftLog implements LogStorage {
             byte[] encoded = read(key(index));
             return encoded == null ? null : known.decode(encoded);
         } catch (StaveException e) {
+            if (e instanceof CorruptionException) {
+                damaged.accept(String.valueOf(e.getMessage()));
+            }
             Map.Entry<Long, Long> term = terms.floorEntry(index);
             if (!JRaftInternals.asksForTerm() || (term == null && !JRaftInternals.asksForFollower())) {
                 throw new LogEntryCorruptedException("entry " + index + " cannot be read: " + e.getMessage(), e);
@@ -230,6 +236,11 @@ public final class RaftLog implements LogStorage {
             empty.setId(new LogId(index, term == null ? UNKNOWN_TERM : term.getValue()));
             return empty;
         }
+    }
+
+    /** Says who hears of damaged entries: the store is shared, and its listener does not know whose they are. */
+    void onDamage(Consumer<String> listener) {
+        damaged = listener;
     }
 
     private void noteTerm(long index, long term) {

@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import com.alipay.sofa.jraft.NodeManager;
 import com.alipay.sofa.jraft.conf.ConfigurationManager;
 import com.alipay.sofa.jraft.core.BallotBox;
 import com.alipay.sofa.jraft.core.NodeImpl;
@@ -29,6 +30,10 @@ import com.alipay.sofa.jraft.storage.LogManager;
 import com.alipay.sofa.jraft.storage.impl.LogManagerImpl;
 import com.alipay.sofa.jraft.util.ThreadId;
 import io.stave.cluster.machine.Machine;
+import io.stave.cluster.route.LocalShard;
+import io.stave.cluster.route.ShardClient;
+import io.stave.cluster.wire.Authority;
+import io.stave.cluster.wire.Network;
 import java.io.IOException;
 import java.lang.reflect.InvocationHandler;
 import java.lang.reflect.Proxy;
@@ -40,6 +45,7 @@ import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -70,7 +76,7 @@ class DamagedLogTest {
         options.setRaftOptions(new RaftOptions());
         options.setNodeMetrics(new NodeMetrics(false));
         assertTrue(engine.init(options));
-        damage();
+        damage(directory);
     }
 
     private static void append(RaftLog log) {
@@ -84,8 +90,8 @@ class DamagedLogTest {
         assertTrue(log.appendEntry(entry));
     }
 
-    private void damage() throws IOException {
-        try (DirectoryStream<Path> segments = Files.newDirectoryStream(directory.resolve("log"), "*.seg")) {
+    private static void damage(Path root) throws IOException {
+        try (DirectoryStream<Path> segments = Files.newDirectoryStream(root.resolve("log"), "*.seg")) {
             for (Path segment : segments) {
                 int place = Files.readString(segment, ISO_8859_1).indexOf(VALUE);
                 if (place >= 0) {
@@ -123,6 +129,38 @@ class DamagedLogTest {
     void nobodyElseIsGivenATermOrTheEntry() {
         assertThrows(LogEntryCorruptedException.class, () -> engine.getTerm(1));
         assertThrows(LogEntryCorruptedException.class, () -> engine.getEntry(1));
+    }
+
+    /** A replica that knows of damage stops if the others are enough; a follower then gets the entry from these. */
+    @Test
+    void theShardWhoseEntryItIsKnowsOfTheDamage(@TempDir Path root) throws Exception {
+        PeerId self = new PeerId("127.0.0.1", 1);
+        NodeContext node = NodeContext.of(root, Runnable::run, Machine.of(root), Map.of(), "");
+        NodeManager.getInstance().addAddress(self.getEndpoint());
+        try (LogStore logs = node.log();
+                Network network = new Network(Authority.create().issue("127.0.0.1"))) {
+            append(logs.of(2));
+            try (LocalShard damaged = start(2, root, self, node, network);
+                    LocalShard other = start(3, root, self, node, network)) {
+                damage(root);
+                assertThrows(LogEntryCorruptedException.class, damaged.member().epoch()::last);
+                assertTrue(damaged.supervisor().damage().contains("damaged"));
+                assertEquals("", other.supervisor().damage());
+            }
+        } finally {
+            boolean unused = NodeManager.getInstance().removeAddress(self.getEndpoint());
+        }
+    }
+
+    private static LocalShard start(int number, Path root, PeerId self, NodeContext node, Network network)
+            throws IOException {
+        Path own = Files.createDirectory(root.resolve("shard" + number));
+        return new LocalShard(
+                GroupContext.of(number, own, self, node, () -> {}),
+                new ShardClient(network::call, number),
+                (group, log, listener, takesPart) -> Member.start(group, network, log, listener, takesPart),
+                () -> {},
+                () -> {});
     }
 
     /** One whose timers never fire, and whose requests are only noted. */
