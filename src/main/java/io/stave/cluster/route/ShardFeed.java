@@ -56,7 +56,7 @@ public final class ShardFeed implements Watchers.Source {
 
     private final ShardSource shards;
     private final NodeContext node;
-    private final Watchers watchers = new Watchers(this);
+    private final Watchers watchers;
 
     // Guarded by this.
     private @Nullable Run run;
@@ -66,6 +66,7 @@ public final class ShardFeed implements Watchers.Source {
     public ShardFeed(ShardSource shards, NodeContext node) {
         this.shards = shards;
         this.node = node;
+        this.watchers = new Watchers(this, node.workers());
     }
 
     /** As {@link io.stave.service.KeyValueService#changes}. */

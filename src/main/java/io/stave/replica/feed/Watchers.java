@@ -21,6 +21,7 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
@@ -86,6 +87,7 @@ public final class Watchers {
     }
 
     private final Source source;
+    private final Executor workers;
 
     // Guarded by this.
     private final ArrayDeque<Told> recent = new ArrayDeque<>();
@@ -106,8 +108,14 @@ public final class Watchers {
     private long numbers;
     private boolean ending;
 
-    public Watchers(Source source) {
+    /**
+     * Creates it.
+     *
+     * @param workers ask the source again after a pause
+     */
+    public Watchers(Source source, Executor workers) {
         this.source = source;
+        this.workers = workers;
     }
 
     /** Answers when there is a change, or the time is over. */
@@ -158,12 +166,18 @@ public final class Watchers {
             if (found.more() || !found.changes().isEmpty() || isOver(one)) {
                 one.answer.complete(answer(one, found.changes(), found.reached(), found.more()));
             } else if (one.after.isAtLeast(found.reached())) { // whoever has told more is ahead of who was asked
-                CompletableFuture.delayedExecutor(PAUSE_MILLIS, TimeUnit.MILLISECONDS)
-                        .execute(() -> start(one));
+                then(pause(one), one.answer, this::serve);
             } else {
                 serve(one.at(found.reached()));
             }
         });
+    }
+
+    /** Goes on with the workers: with up to two processors the JDK's default starts a thread for each step. */
+    private CompletableFuture<Waiting> pause(Waiting one) {
+        return new CompletableFuture<Waiting>()
+                .completeOnTimeout(one, PAUSE_MILLIS, TimeUnit.MILLISECONDS)
+                .thenApplyAsync(paused -> paused, workers);
     }
 
     private void start(Waiting one) {

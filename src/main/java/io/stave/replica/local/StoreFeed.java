@@ -41,7 +41,7 @@ final class StoreFeed implements Watchers.Source, AutoCloseable {
     private final ToLongFunction<Change> versions;
     private final Executor workers;
     private final CountDownLatch closing = new CountDownLatch(1);
-    private final Watchers watchers = new Watchers(this);
+    private final Watchers watchers;
     private final Readers<Reader> readers = new Readers<>();
     private final Readers<Reader> readersOfValues = new Readers<>();
 
@@ -58,6 +58,7 @@ final class StoreFeed implements Watchers.Source, AutoCloseable {
         this.store = store;
         this.versions = versions;
         this.workers = workers;
+        this.watchers = new Watchers(this, workers);
     }
 
     CompletableFuture<ChangedKeys> ask(ChangedKeys.Query query) {
