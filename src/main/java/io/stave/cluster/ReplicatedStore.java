@@ -2,7 +2,6 @@ package io.stave.cluster;
 
 import com.alipay.sofa.jraft.NodeManager;
 import com.alipay.sofa.jraft.entity.PeerId;
-import com.alipay.sofa.jraft.rpc.RaftRpcServerFactory;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.stave.CheckpointReport;
 import io.stave.Stats;
@@ -40,7 +39,6 @@ import io.stave.cluster.wire.Control;
 import io.stave.cluster.wire.Identity;
 import io.stave.cluster.wire.Listener;
 import io.stave.cluster.wire.Network;
-import io.stave.cluster.wire.VoteRequests;
 import io.stave.metrics.StaveMetrics;
 import io.stave.replica.Housekeeping;
 import io.stave.replica.LoggedUpload;
@@ -187,8 +185,7 @@ public final class ReplicatedStore implements KeyValueService {
         this.membership = new Membership(root, file, region, control, this::member, workers);
         this.node = NodeContext.of(root, workers, machine, quotas, region);
         this.node.epoch().set(file.epoch());
-        RaftRpcServerFactory.addRaftRequestProcessors(listener, network.workers(), network.workers(), Runnable::run);
-        listener.registerProcessor(new VoteRequests(network.workers()));
+        listener.serveEngine();
         NodeManager.getInstance().addAddress(self.getEndpoint());
         try {
             this.shards = new Shards(root, self, node, network, membership::requireNotRemoved, listener::disconnect);

@@ -3,6 +3,7 @@ package io.stave.cluster.wire;
 import com.alipay.sofa.jraft.entity.PeerId;
 import com.alipay.sofa.jraft.error.RaftError;
 import com.alipay.sofa.jraft.rpc.Connection;
+import com.alipay.sofa.jraft.rpc.RaftRpcServerFactory;
 import com.alipay.sofa.jraft.rpc.RpcContext;
 import com.alipay.sofa.jraft.rpc.RpcProcessor;
 import com.alipay.sofa.jraft.rpc.RpcRequests.AppendEntriesRequest;
@@ -64,6 +65,12 @@ public final class Listener implements RpcServer {
     public Listener(Network network, Endpoint at) {
         this.network = network;
         this.at = at;
+    }
+
+    /** Has the requests of the Raft engine answered, for all groups on this node. */
+    public void serveEngine() {
+        RaftRpcServerFactory.addRaftRequestProcessors(this, network.workers(), network.workers(), Runnable::run);
+        registerProcessor(new VoteRequests(network.workers())); // in the place of the engine's own
     }
 
     @Override

@@ -15,10 +15,9 @@ import java.util.concurrent.Executor;
  * engine refuses the pre-vote of such a candidate; if that one has the longest log and every vote is needed, nobody is
  * ever elected.
  */
-public final class VoteRequests extends RequestVoteRequestProcessor {
+final class VoteRequests extends RequestVoteRequestProcessor {
 
-    /** Creates it. */
-    public VoteRequests(Executor executor) {
+    VoteRequests(Executor executor) {
         super(executor);
     }
 

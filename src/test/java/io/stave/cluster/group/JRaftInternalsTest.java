@@ -3,6 +3,7 @@ package io.stave.cluster.group;
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertInstanceOf;
 import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -19,18 +20,23 @@ import com.alipay.sofa.jraft.option.BootstrapOptions;
 import com.alipay.sofa.jraft.rpc.RpcRequests.RequestVoteRequest;
 import com.alipay.sofa.jraft.rpc.RpcRequests.RequestVoteResponse;
 import com.alipay.sofa.jraft.storage.snapshot.SnapshotReader;
+import com.alipay.sofa.jraft.util.Endpoint;
+import com.google.protobuf.Message;
 import io.stave.Stave;
+import io.stave.cluster.NetworkTest;
+import io.stave.cluster.TestNodes;
 import io.stave.cluster.machine.Machine;
 import io.stave.cluster.wire.Authority;
+import io.stave.cluster.wire.Listener;
 import io.stave.cluster.wire.Network;
 import io.stave.cluster.wire.TransferPace;
-import io.stave.cluster.wire.VoteRequests;
 import java.io.InputStream;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -100,7 +106,8 @@ class JRaftInternalsTest {
         assertEquals(State.STATE_FOLLOWER, node.getNodeState());
     }
 
-    private static boolean grantsPreVote(NodeImpl voter, long lastIndex) {
+    /** Asks through a listener, as another node does. */
+    private boolean grantsPreVote(NodeImpl voter, long lastIndex) throws Exception {
         RequestVoteRequest request = RequestVoteRequest.newBuilder()
                 .setGroupId(voter.getGroupId())
                 .setServerId("127.0.0.1:3")
@@ -110,8 +117,27 @@ class JRaftInternalsTest {
                 .setLastLogIndex(lastIndex)
                 .setPreVote(true)
                 .build();
-        return ((RequestVoteResponse) new VoteRequests(Runnable::run).processRequest0(voter, request, null))
-                .getGranted();
+        Endpoint at = new Endpoint("127.0.0.1", NetworkTest.freePort());
+        Listener listener = new Listener(network, at);
+        listener.serveEngine();
+        network.introduced(PeerId.parsePeer(request.getServerId()).getEndpoint());
+        assertTrue(listener.init(null));
+        try {
+            CompletableFuture<Message> reply = new CompletableFuture<>();
+            TestNodes.until(
+                    () -> { // again if a stall has outlasted a time limit of the connection
+                        CompletableFuture<Boolean> answered = new CompletableFuture<>();
+                        network.call(
+                                at,
+                                request,
+                                60_000,
+                                (answer, failure) -> answered.complete(answer != null && reply.complete(answer)));
+                        return answered.join();
+                    });
+            return assertInstanceOf(RequestVoteResponse.class, reply.join()).getGranted();
+        } finally {
+            listener.shutdown();
+        }
     }
 
     @Test
