@@ -10,49 +10,46 @@ import java.util.List;
  *
  * @param name what the mutant does wrong, in words
  * @param upholds the invariants that the lines uphold, as in DURABILITY.md
- * @param source the file below {@code src/main/java}
- * @param original the lines, which occur once in the file
- * @param replacement what stands there instead; may be empty
+ * @param edits each in another file; more than one where the code has a second guard
  * @param tests simple names of the test classes of which at least one must convict it
  * @param often whether that is tried in every build
  */
-record Mutant(
-        String name,
-        String upholds,
-        String source,
-        String original,
-        String replacement,
-        List<String> tests,
-        boolean often) {
+record Mutant(String name, String upholds, List<Edit> edits, List<String> tests, boolean often) {
 
     private static final Path SOURCES = Path.of("src", "main", "java");
 
     Mutant {
+        edits = List.copyOf(edits);
         tests = List.copyOf(tests);
     }
 
-    /** The class whose source it changes. */
-    String className() {
-        return source.substring(0, source.length() - ".java".length()).replace('/', '.');
-    }
+    /**
+     * The change of one place.
+     *
+     * @param source the file below {@code src/main/java}
+     * @param original the lines, which occur once in the file
+     * @param replacement what stands there instead; may be empty
+     */
+    record Edit(String source, String original, String replacement) {
 
-    /** How often the original occurs: it must be once. */
-    int occurrences() throws IOException {
-        String text = text();
-        int count = 0;
-        for (int at = text.indexOf(original); at >= 0; at = text.indexOf(original, at + 1)) {
-            count++;
+        /** How often the original occurs: it must be once. */
+        int occurrences() throws IOException {
+            String text = text();
+            int count = 0;
+            for (int at = text.indexOf(original); at >= 0; at = text.indexOf(original, at + 1)) {
+                count++;
+            }
+            return count;
         }
-        return count;
-    }
 
-    /** The source with the change made. */
-    String mutated() throws IOException {
-        return text().replace(original, replacement);
-    }
+        /** The source with the change made. */
+        String mutated() throws IOException {
+            return text().replace(original, replacement);
+        }
 
-    private String text() throws IOException {
-        return Files.readString(SOURCES.resolve(source));
+        private String text() throws IOException {
+            return Files.readString(SOURCES.resolve(source));
+        }
     }
 
     @Override

@@ -1,5 +1,6 @@
 package io.stave.mutation;
 
+import io.stave.mutation.Mutant.Edit;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.UncheckedIOException;
@@ -24,7 +25,7 @@ import java.util.List;
  * </pre>
  *
  * Lines that start with {@code #} outside the code are comments. Those without {@code tried} are tried before a
- * release.
+ * release. Another {@code in}, {@code replace} and {@code with} change a second file.
  *
  * <p>The list of {@link SeededBugs} has the same form, with {@code breaks} and a promise. Only simulations are named
  * there as {@code convicted by}, for tests of whole clusters are to find them.
@@ -32,6 +33,7 @@ import java.util.List;
 final class Mutants {
 
     private static final List<String> LISTS = List.of("engine", "service", "cluster", "server", "backup");
+    private static final String IN = "in: ";
     private static final String END = "----";
 
     private Mutants() {}
@@ -70,19 +72,29 @@ final class Mutants {
     }
 
     private static Mutant parse(List<String> entry) {
-        int replace = entry.indexOf("replace:");
-        int with = entry.indexOf("with:");
-        if (replace < 0 || with < replace) {
-            throw new IllegalStateException("no replace: and with: in " + entry);
+        List<Edit> edits = new ArrayList<>();
+        int end = entry.size();
+        for (int start = end - 1; start > 0; start--) {
+            if (entry.get(start).startsWith(IN)) {
+                edits.add(0, edit(entry.subList(start, end)));
+                end = start;
+            }
+        }
+        if (edits.isEmpty()) {
+            throw new IllegalStateException("no " + IN + "in " + entry);
         }
         return new Mutant(
-                entry.get(0),
-                field(entry, "upholds: "),
-                field(entry, "in: "),
-                code(entry.subList(replace + 1, with)),
-                code(entry.subList(with + 1, entry.size())),
-                tests(entry),
-                entry.subList(0, replace).contains("tried: in every build"));
+                entry.get(0), field(entry, "upholds: "), edits, tests(entry), entry.contains("tried: in every build"));
+    }
+
+    private static Edit edit(List<String> lines) {
+        int replace = lines.indexOf("replace:");
+        int with = lines.indexOf("with:");
+        if (replace < 0 || with < replace) {
+            throw new IllegalStateException("no replace: and with: in " + lines);
+        }
+        return new Edit(
+                field(lines, IN), code(lines.subList(replace + 1, with)), code(lines.subList(with + 1, lines.size())));
     }
 
     /** None where a promise is named instead. */

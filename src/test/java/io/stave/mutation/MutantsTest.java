@@ -23,12 +23,14 @@ class MutantsTest {
             .toList();
 
     @Test
-    void everyMutantChangesOnePlaceInTheCode() throws IOException {
+    void everyEditChangesOnePlaceInTheCode() throws IOException {
         List<String> wrong = new ArrayList<>();
         for (Mutant mutant : MUTANTS) {
-            assertNotEquals(mutant.original(), mutant.replacement(), mutant::name);
-            if (mutant.occurrences() != 1) {
-                wrong.add(mutant + ": " + mutant.occurrences() + " times in " + mutant.source());
+            for (Mutant.Edit edit : mutant.edits()) {
+                assertNotEquals(edit.original(), edit.replacement(), mutant::name);
+                if (edit.occurrences() != 1) {
+                    wrong.add(mutant + ": " + edit.occurrences() + " times in " + edit.source());
+                }
             }
         }
         assertEquals(List.of(), wrong);

@@ -1,5 +1,6 @@
 package io.stave.mutation;
 
+import java.util.ArrayList;
 import java.io.IOException;
 import java.io.StringWriter;
 import java.net.URI;
@@ -21,16 +22,20 @@ final class Mutation {
 
     private Mutation() {}
 
-    /** Compiles one source; throws if it does not compile, which is a mistake in the list. */
+    /** Compiles the sources of one; throws if they do not compile, which is a mistake in the list. */
     static void compile(Mutant mutant, Path into) throws IOException {
         JavaCompiler compiler = ToolProvider.getSystemJavaCompiler();
+        List<JavaFileObject> sources = new ArrayList<>();
+        for (Mutant.Edit edit : mutant.edits()) {
+            sources.add(source(edit.source(), edit.mutated()));
+        }
         StringWriter messages = new StringWriter();
         try (StandardJavaFileManager files = compiler.getStandardFileManager(null, null, null)) {
             files.setLocationFromPaths(StandardLocation.CLASS_OUTPUT, List.of(Files.createDirectories(into)));
             List<String> options =
                     List.of("--release", "17", "-proc:none", "-nowarn", "-cp", System.getProperty("java.class.path"));
             boolean compiled = compiler.getTask(
-                            messages, files, null, options, null, List.of(source(mutant.source(), mutant.mutated())))
+                            messages, files, null, options, null, sources)
                     .call();
             if (!compiled) {
                 throw new IllegalStateException("'" + mutant + "' does not compile:\n" + messages);

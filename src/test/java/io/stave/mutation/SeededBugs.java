@@ -19,7 +19,7 @@ public final class SeededBugs {
     }
 
     /**
-     * Compiles the class that has a bug, against the classes of this process.
+     * Compiles the classes that have a bug, against the classes of this process.
      *
      * @param into a directory to be put before the other classes on the class path of each node
      * @throws IllegalArgumentException if there is no such bug

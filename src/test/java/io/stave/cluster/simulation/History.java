@@ -174,23 +174,19 @@ final class History {
     }
 
     private static void note(Group group, long index, Key key, Replica replica) {
-        Value value;
-        try {
+        Value value = MOVED;
+        if (replica.slots().has(key)) {
             Value found = replica.get(key);
             value = found == null ? null : found.ahead(-replica.state().behind()); // by the clock of the log
-        } catch (ServiceException e) {
-            value = MOVED;
         }
         group.states.computeIfAbsent(key, unused -> new TreeMap<>()).put(index, value);
     }
 
     private static void check(Replica replica, Key counter, long expected) {
-        Value value;
-        try {
-            value = replica.get(counter);
-        } catch (ServiceException e) {
+        if (!replica.slots().has(counter)) {
             return; // Another group has it.
         }
+        Value value = replica.get(counter);
         long sum = value == null ? 0 : Long.parseLong(new String(value.bytes(), US_ASCII));
         if (sum != expected) {
             throw new Violation("a counter is at " + sum + " after " + expected + " additions");
