@@ -238,7 +238,7 @@ final class Clients {
             Transaction read = Transaction.of(new Get(key));
             send(node, read, Consistency.ONE, count, unused -> {}, () -> process.handOffs
                     .get(key)
-                    .thenApply(value -> new Outcome(true, -1, List.of(Result.received(Status.DONE, value, 0, 0)))));
+                    .thenApply(Clients::found));
         }
     }
 
@@ -291,14 +291,28 @@ final class Clients {
     }
 
     private void read(int node, Command... reads) {
-        send(node, new Transaction(List.of(reads), List.of(), false, null), count, request -> {
+        Process process = cluster.process(node);
+        Transaction transaction = new Transaction(List.of(reads), List.of(), false, null);
+        Consumer<Request> then = request -> {
             for (int i = 0; request.outcome != null && i < reads.length; i++) {
                 Value value = request.outcome.results().get(i).value();
                 if (value != null) {
                     versions.put(reads[i].key(), value.version());
                 }
             }
-        });
+        };
+        // A plain GET has a way of its own through the router.
+        if (process != null && reads.length == 1 && count % 4 != 0) {
+            send(node, transaction, Consistency.QUORUM, count, then, () -> process.router
+                    .get(reads[0].key(), Consistency.QUORUM)
+                    .thenApply(Clients::found));
+        } else {
+            send(node, transaction, count, then);
+        }
+    }
+
+    private static Outcome found(@Nullable Value value) {
+        return new Outcome(true, -1, List.of(Result.received(Status.DONE, value, 0, 0)));
     }
 
     private void lock(int node, String part, Random random) {
