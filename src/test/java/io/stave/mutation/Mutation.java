@@ -1,11 +1,11 @@
 package io.stave.mutation;
 
-import java.util.ArrayList;
 import java.io.IOException;
 import java.io.StringWriter;
 import java.net.URI;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.List;
 import javax.tools.JavaCompiler;
 import javax.tools.JavaFileObject;
@@ -34,8 +34,7 @@ final class Mutation {
             files.setLocationFromPaths(StandardLocation.CLASS_OUTPUT, List.of(Files.createDirectories(into)));
             List<String> options =
                     List.of("--release", "17", "-proc:none", "-nowarn", "-cp", System.getProperty("java.class.path"));
-            boolean compiled = compiler.getTask(
-                            messages, files, null, options, null, sources)
+            boolean compiled = compiler.getTask(messages, files, null, options, null, sources)
                     .call();
             if (!compiled) {
                 throw new IllegalStateException("'" + mutant + "' does not compile:\n" + messages);

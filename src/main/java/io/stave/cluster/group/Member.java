@@ -424,15 +424,25 @@ public final class Member implements AutoCloseable {
         return change(done -> node.addLearners(List.of(peer), done));
     }
 
-    /** Takes a node out of the group, whether it votes or not. */
+    /**
+     * Takes a node out of the group, whether it votes or not. If two voters are left, both have to answer first: the
+     * engine cannot take the change back, and the group would stand still without one that has just failed.
+     */
     public CompletableFuture<@Nullable Void> remove(PeerId peer) {
-        return change(done -> {
-            if (configuration(node).contains(peer)) {
-                node.removePeer(peer, done);
-            } else {
-                node.removeLearners(List.of(peer), done);
-            }
-        });
+        List<PeerId> left = voters();
+        if (!left.remove(peer)) {
+            return change(done -> node.removeLearners(List.of(peer), done));
+        }
+        CompletableFuture<?> answered = left.size() == 2
+                ? CompletableFuture.allOf(ping(left.get(0)), ping(left.get(1)))
+                : CompletableFuture.completedFuture(null);
+        return answered.thenCompose(both -> change(done -> node.removePeer(peer, done)));
+    }
+
+    private CompletableFuture<@Nullable Void> ping(PeerId voter) {
+        return voter.equals(self)
+                ? CompletableFuture.completedFuture(null)
+                : change(done -> RaftRpc.ping(node, voter.getEndpoint(), PATIENCE_MILLIS, done));
     }
 
     private static CompletableFuture<@Nullable Void> change(Consumer<Closure> call) {

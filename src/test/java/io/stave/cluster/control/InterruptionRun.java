@@ -1,6 +1,5 @@
 package io.stave.cluster.control;
 
-import io.stave.cluster.control.ChangesToTwo.Cause;
 import io.stave.cluster.control.Interruption.Fault;
 import io.stave.cluster.control.Simulation.Moment;
 import io.stave.cluster.control.Simulation.Violation;
@@ -69,8 +68,8 @@ final class InterruptionRun {
         return procedure.beginsWithOneCopy() && operator.hasLostAllCopies();
     }
 
-    Set<Cause> waits() {
-        return clients.waits();
+    boolean hasWaitedForOneOfTwo() {
+        return clients.hasWaitedForOneOfTwo();
     }
 
     private InterruptionRun play() {

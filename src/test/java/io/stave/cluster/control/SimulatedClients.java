@@ -1,14 +1,10 @@
 package io.stave.cluster.control;
 
 import com.alipay.sofa.jraft.entity.PeerId;
-import io.stave.cluster.control.ChangesToTwo.Cause;
 import io.stave.cluster.control.Simulation.Violation;
-import java.util.EnumSet;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Set;
-import org.jspecify.annotations.Nullable;
 
 /** Write to each group once a second, and fail if one acknowledges nothing though most of its voters with data live. */
 final class SimulatedClients {
@@ -25,7 +21,7 @@ final class SimulatedClients {
         private long acknowledged;
         private long withoutMajority;
         private long withOneOfTwo;
-        private @Nullable Cause cause;
+        private boolean isExcused;
 
         Seen(SimulatedEntry last, long now) {
             this.last = last;
@@ -37,7 +33,7 @@ final class SimulatedClients {
     private final Simulation simulation;
     private final Map<Integer, Seen> groups = new HashMap<>();
     private long fault;
-    private final Set<Cause> waits = EnumSet.noneOf(Cause.class);
+    private boolean hasWaitedForOneOfTwo;
 
     SimulatedClients(Simulation simulation) {
         this.simulation = simulation;
@@ -49,9 +45,9 @@ final class SimulatedClients {
         fault = simulation.now();
     }
 
-    /** Why groups have stood still for too long in a change from three voters to two. */
-    Set<Cause> waits() {
-        return waits;
+    /** Whether a group has stood still for too long, for a voter failed right after three had become two. */
+    boolean hasWaitedForOneOfTwo() {
+        return hasWaitedForOneOfTwo;
     }
 
     private void write() {
@@ -81,15 +77,15 @@ final class SimulatedClients {
         }
         List<PeerId> newest = simulation.newestVoters(group);
         if (ChangesToTwo.isOne(last.members.voters(), newest) && !hasMajority(group, newest)) {
-            seen.cause = simulation.changesToTwo.cause(group, newest);
+            seen.isExcused = simulation.changesToTwo.excuses(group, newest);
             seen.withOneOfTwo = now;
         }
         if (isOverdue(Math.max(fault, seen.withoutMajority))) {
-            if (seen.cause == null || isOverdue(seen.withOneOfTwo)) {
+            if (!seen.isExcused || isOverdue(seen.withOneOfTwo)) {
                 throw new Violation(
                         "group " + group + " acknowledges nothing, though most voters with data live: " + last.members);
             }
-            waits.add(seen.cause);
+            hasWaitedForOneOfTwo = true;
         }
     }
 

@@ -162,11 +162,6 @@ enum SimulatedProcedure {
         };
     }
 
-    /** Whether the operator asks for two voters. */
-    boolean endsWithTwo() {
-        return this == REMOVE_TO_TWO || this == REMOVE_LEADER_TO_TWO || this == PRIMARY_TO_TWO;
-    }
-
     /** Whether some data is on one node alone when it begins, and so is lost with that node. */
     boolean beginsWithOneCopy() {
         return this == FOUND || this == RECOVER;

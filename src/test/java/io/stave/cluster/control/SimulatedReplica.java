@@ -3,7 +3,6 @@ package io.stave.cluster.control;
 import com.alipay.sofa.jraft.entity.PeerId;
 import io.stave.cluster.control.SimulatedEntry.Members;
 import io.stave.cluster.control.Simulation.Moment;
-import io.stave.cluster.wire.VoteRequests;
 import io.stave.service.Transaction;
 import io.stave.service.Transaction.Outcome;
 import java.util.ArrayList;
@@ -175,7 +174,7 @@ final class SimulatedReplica {
     }
 
     /**
-     * As with {@link VoteRequests}, a replica refuses a candidate that it does not know as a voter only if it has no
+     * As with {@code VoteRequests}, a replica refuses a candidate that it does not know as a voter only if it has no
      * vote itself. As in the engine, a leader that was heard lately keeps it from voting, a candidacy of its own not.
      */
     private boolean grantsPreVote(SimulatedReplica candidate) {
@@ -378,6 +377,10 @@ final class SimulatedReplica {
 
     CompletableFuture<Void> remove(PeerId peer) {
         Members left = members().without(peer);
+        if (ChangesToTwo.isOne(members().voters(), left.voters())
+                && left.voters().stream().anyMatch(voter -> !node.reaches(voter))) {
+            return node.failed("one of the two that would be left does not answer");
+        }
         return left.voters().isEmpty() ? node.failed("nobody would vote") : change(left, null);
     }
 

@@ -14,7 +14,6 @@ import io.stave.service.Command.Divide;
 import io.stave.service.Command.Put;
 import io.stave.service.HandOff;
 import io.stave.service.Key;
-import io.stave.service.ServiceException;
 import io.stave.service.ServiceException.Reason;
 import io.stave.service.Transaction;
 import io.stave.service.Value;
