@@ -83,19 +83,20 @@ class MembershipTest extends TestNodes {
 
     /** The step was planned when the other one still answered, or did not count as silent yet. */
     @Test
+    @Order(Integer.MAX_VALUE - 2) // among three
     void ofThreeVotersNoneLeavesWhenAnotherHasJustFailed() throws IOException {
         grow(3);
         ReplicatedStore leader = leader();
         int failed = (nodes.indexOf(leader) + 1) % 3;
         PeerId leaving = nodes.get((failed + 1) % 3).member().self();
         until(() -> leader.member().voters().size() == 3);
-        nodes.get(failed).close();
+        nodes.get(failed).member().stop(); // Its machine still answers.
         CompletionException refusal =
                 assertThrows(CompletionException.class, leader.member().remove(leaving)::join);
         String why = String.valueOf(refusal.getCause().getMessage());
         assertTrue(why.contains(address(nodes.get(failed)) + " does not answer"), why);
         assertEquals(1, once(leader, new Add(key("after"), 1)));
-        nodes.set(failed, open(failed));
+        restart(failed);
     }
 
     /** Whoever types the command where a node has failed. */

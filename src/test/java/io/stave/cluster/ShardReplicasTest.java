@@ -19,6 +19,7 @@ import io.stave.cluster.node.NodeDirectory;
 import io.stave.cluster.route.LocalShard;
 import io.stave.cluster.route.LocalShards;
 import io.stave.cluster.route.ShardMap;
+import io.stave.cluster.route.ShardState;
 import io.stave.cluster.wire.Control;
 import io.stave.cluster.wire.Fields;
 import io.stave.replica.Replica;
@@ -315,6 +316,19 @@ class ShardReplicasTest extends TestNodes {
         until(() -> has(nodes.get(0), 2) && isMember(0));
         replica(0).supervisor().distrust("a test wants it");
         assertTrue(nodes.get(0).lag() >= 0);
+    }
+
+    /** A replica stops for its damage if the others are well, so they have to hear of each other's. */
+    @Test
+    void aDamagedReplicaThatGoesOnSaysSo() throws Exception {
+        beginAnew();
+        divide(1);
+        until(() -> has(nodes.get(0), 2));
+        replica(0).context().damaged("a flipped bit");
+        assertEquals(
+                "shard 2: its disk has returned damaged data: a flipped bit",
+                Fields.text(ShardState.encode(replica(0)), "problem"));
+        assertFalse(replica(0).supervisor().isStopped());
     }
 
     @Test

@@ -1,10 +1,14 @@
 package io.stave.cluster.group;
 
+import com.alipay.sofa.jraft.Closure;
 import com.alipay.sofa.jraft.Status;
 import com.alipay.sofa.jraft.core.NodeImpl;
 import com.alipay.sofa.jraft.entity.PeerId;
+import com.alipay.sofa.jraft.error.RaftError;
 import com.alipay.sofa.jraft.option.BootstrapOptions;
 import com.alipay.sofa.jraft.rpc.RpcRequests.RequestVoteRequest;
+import com.alipay.sofa.jraft.rpc.RpcResponseClosure;
+import com.alipay.sofa.jraft.rpc.RpcResponseClosureAdapter;
 import com.alipay.sofa.jraft.storage.LogManager;
 import com.google.protobuf.Message;
 import java.lang.reflect.Field;
@@ -58,16 +62,38 @@ final class JRaftInternals {
      * @return the answer to the candidate
      */
     static Message raiseTerm(NodeImpl node, GroupContext context, long term) {
-        String self = context.self().toString();
-        return node.handleRequestVoteRequest(RequestVoteRequest.newBuilder()
-                .setGroupId(context.name())
-                .setServerId(self)
-                .setPeerId(self)
+        return node.handleRequestVoteRequest(withoutEntries(context, context.self())
                 .setTerm(term)
-                .setLastLogTerm(0)
-                .setLastLogIndex(0)
                 .setPreVote(false)
                 .build());
+    }
+
+    /**
+     * Asks whether the engine of another member works. It has no request for that, but a pre-vote that nobody can grant
+     * changes nothing, and only a running one answers it.
+     */
+    static void ping(NodeImpl node, GroupContext context, PeerId other, int millis, Closure done) {
+        RequestVoteRequest request =
+                withoutEntries(context, other).setTerm(0).setPreVote(true).build();
+        RpcResponseClosure<Message> answered = new RpcResponseClosureAdapter<>() {
+            @Override
+            public void run(Status status) {
+                done.run(
+                        status.isOk()
+                                ? status
+                                : new Status(RaftError.EHOSTDOWN, "%s does not answer", other.getEndpoint()));
+            }
+        };
+        var unused = node.getRpcService().invokeWithDone(other.getEndpoint(), request, answered, millis);
+    }
+
+    private static RequestVoteRequest.Builder withoutEntries(GroupContext context, PeerId to) {
+        return RequestVoteRequest.newBuilder()
+                .setGroupId(context.name())
+                .setServerId(context.self().toString())
+                .setPeerId(to.toString())
+                .setLastLogTerm(0)
+                .setLastLogIndex(0);
     }
 
     /**

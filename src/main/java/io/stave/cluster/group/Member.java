@@ -442,7 +442,7 @@ public final class Member implements AutoCloseable {
     private CompletableFuture<@Nullable Void> ping(PeerId voter) {
         return voter.equals(self)
                 ? CompletableFuture.completedFuture(null)
-                : change(done -> RaftRpc.ping(node, voter.getEndpoint(), PATIENCE_MILLIS, done));
+                : change(done -> JRaftInternals.ping(node, context, voter, PATIENCE_MILLIS, done));
     }
 
     private static CompletableFuture<@Nullable Void> change(Consumer<Closure> call) {

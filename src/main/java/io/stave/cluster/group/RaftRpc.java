@@ -1,21 +1,14 @@
 package io.stave.cluster.group;
 
-import com.alipay.sofa.jraft.Closure;
 import com.alipay.sofa.jraft.ReplicatorGroup;
-import com.alipay.sofa.jraft.Status;
-import com.alipay.sofa.jraft.core.NodeImpl;
 import com.alipay.sofa.jraft.error.InvokeTimeoutException;
-import com.alipay.sofa.jraft.error.RaftError;
 import com.alipay.sofa.jraft.error.RemotingException;
 import com.alipay.sofa.jraft.option.RpcOptions;
 import com.alipay.sofa.jraft.rpc.InvokeCallback;
 import com.alipay.sofa.jraft.rpc.InvokeContext;
 import com.alipay.sofa.jraft.rpc.RaftRpcFactory;
 import com.alipay.sofa.jraft.rpc.RpcClient;
-import com.alipay.sofa.jraft.rpc.RpcRequests.PingRequest;
 import com.alipay.sofa.jraft.rpc.RpcRequests.RequestVoteRequest;
-import com.alipay.sofa.jraft.rpc.RpcResponseClosure;
-import com.alipay.sofa.jraft.rpc.RpcResponseClosureAdapter;
 import com.alipay.sofa.jraft.rpc.RpcServer;
 import com.alipay.sofa.jraft.util.Endpoint;
 import com.alipay.sofa.jraft.util.SPI;
@@ -57,18 +50,6 @@ public final class RaftRpc implements RaftRpcFactory {
     @Override
     public RpcServer createRpcServer(Endpoint at, @Nullable ConfigHelper<RpcServer> helper) {
         throw new UnsupportedOperationException("a server needs the certificates of its node");
-    }
-
-    /** Asks whether the engine on another machine answers. */
-    static void ping(NodeImpl node, Endpoint to, int millis, Closure done) {
-        PingRequest request = PingRequest.newBuilder().setSendTimestamp(0).build();
-        RpcResponseClosure<Message> answered = new RpcResponseClosureAdapter<>() {
-            @Override
-            public void run(Status status) {
-                done.run(status.isOk() ? status : new Status(RaftError.EHOSTDOWN, "%s does not answer", to));
-            }
-        };
-        var unused = node.getRpcService().invokeWithDone(to, request, answered, millis);
     }
 
     /** What a node of the engine asks of others. It learns from the node's options through which network. */

@@ -23,7 +23,7 @@ import java.util.List;
  * @param applied the index of the last entry of the log that is in its data
  * @param slots how many it had then, or later; 0 if its release does not say it
  * @param bytes what its data takes on the disk
- * @param problem what keeps it from its work; empty if nothing does
+ * @param problem what keeps it from its work, or is damaged; empty if nothing
  * @param stopped whether its data is not to be trusted, so that it has to be replaced
  * @param compared what the last comparison has found
  */
@@ -85,7 +85,9 @@ public record ShardState(
     }
 
     private static String problem(LocalShard shard) {
-        String problem = shard.supervisor().problem();
+        // Damage too: else two damaged replicas each count on the other one, and both stop.
+        String trouble = shard.supervisor().problem();
+        String problem = trouble.isEmpty() ? shard.supervisor().damage() : trouble;
         return problem.isEmpty() ? "" : GroupContext.title(shard.context().number()) + ": " + problem;
     }
 

@@ -24,7 +24,7 @@ final class ChangesToTwo {
     void begun(SimulatedReplica leader, List<PeerId> voters) {
         leader.node.simulation.tell(leader.node, "changes group " + leader.group + " to the two voters " + voters);
         Change change = new Change(leader.group, voters);
-        if (voters.stream().allMatch(leader.node::reaches)) {
+        if (voters.stream().allMatch(voter -> leader.node.reach(voter, leader.group) != null)) {
             begunWithBoth.add(change);
         } else {
             begunWithBoth.remove(change);

@@ -264,11 +264,6 @@ final class SimulatedNode {
         });
     }
 
-    /** Whether the node of a member answers this one. */
-    boolean reaches(PeerId peer) {
-        return simulation.connects(this, simulation.nodes.get(peer.getEndpoint()));
-    }
-
     /** The replica of a group that goes by a name, if it can be spoken to. */
     @Nullable
     SimulatedReplica reach(PeerId peer, int group) {

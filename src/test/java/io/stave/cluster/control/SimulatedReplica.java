@@ -378,7 +378,7 @@ final class SimulatedReplica {
     CompletableFuture<Void> remove(PeerId peer) {
         Members left = members().without(peer);
         if (ChangesToTwo.isOne(members().voters(), left.voters())
-                && left.voters().stream().anyMatch(voter -> !node.reaches(voter))) {
+                && left.voters().stream().anyMatch(voter -> node.reach(voter, group) == null)) {
             return node.failed("one of the two that would be left does not answer");
         }
         return left.voters().isEmpty() ? node.failed("nobody would vote") : change(left, null);
