@@ -25,6 +25,7 @@ import io.stave.service.Transaction.Outcome;
 import io.stave.service.Transaction.Requirement;
 import io.stave.service.Value;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -281,7 +282,16 @@ final class Clients {
                         ServiceException known = refusal(failure);
                         return;
                     }
-                    page.items().forEach(item -> found.put(Key.of(Namespace.DEFAULT, item.key()), item.value()));
+                    byte[] last = after;
+                    for (var item : page.items()) {
+                        if (last != null && Arrays.compareUnsigned(last, item.key()) >= 0) {
+                            world.after(0, () -> {
+                                throw new Violation("a list has a key twice, or out of order");
+                            });
+                        }
+                        last = item.key();
+                        found.put(Key.of(Namespace.DEFAULT, last), item.value());
+                    }
                     if (page.next() == null) {
                         lists.add(new Listed(begun, world.now(), found));
                     } else {

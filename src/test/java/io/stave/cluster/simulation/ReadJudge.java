@@ -190,9 +190,8 @@ final class ReadJudge {
             }
             List<@Nullable Value> states = statesOf(key, list);
             Value found = list.items().get(key);
-            boolean mayBeGone = states.stream().anyMatch(value -> value == null || value.expiry() != Value.NEVER);
             require(
-                    found == null ? mayBeGone : states.stream().anyMatch(value -> Judge.isEqual(found, value)),
+                    states.stream().anyMatch(value -> Judge.isEqual(found, value)),
                     "a list from " + list.begun() / MILLI + " to " + list.ended() / MILLI + " ms "
                             + (found == null ? "lacks a key" : "has an old value"),
                     new String(key.bytes(), US_ASCII));

@@ -17,6 +17,7 @@ import io.stave.cluster.group.ReplicaMachine;
 import io.stave.cluster.group.SimulatedMember;
 import io.stave.cluster.simulation.EngineFiles.Entry;
 import io.stave.cluster.simulation.EngineFiles.Snapshot;
+import java.lang.reflect.Field;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -470,14 +471,24 @@ final class SimulatedEngine extends NodeImpl {
 
     // ---- reads
 
+    /** A question times out by the real clock and on another thread, unless it looks answered. */
+    private static void stopTimer(ReadIndexClosure question) {
+        try {
+            Field state = ReadIndexClosure.class.getDeclaredField("state");
+            state.setAccessible(true);
+            state.setInt(question, 1);
+        } catch (ReflectiveOperationException e) {
+            throw new LinkageError("the Raft engine is of another version", e);
+        }
+    }
+
     @Override
     public void readIndex(byte[] context, ReadIndexClosure done) {
-        host.after(READ, () -> done.run(new Status(RaftError.ETIMEDOUT, "no answer")));
+        stopTimer(done);
+        host.after(READ, () -> done.run(new Status(RaftError.ETIMEDOUT, "no answer"), -1, context));
         LongConsumer known = index -> {
-            Runnable end = () -> {
-                done.setResult(index, context);
-                done.run(index < 0 ? new Status(RaftError.EPERM, "nobody leads") : Status.OK());
-            };
+            Runnable end = () ->
+                    done.run(index < 0 ? new Status(RaftError.EPERM, "nobody leads") : Status.OK(), index, context);
             if (index <= applied) {
                 end.run();
             } else {

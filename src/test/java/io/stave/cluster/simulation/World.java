@@ -18,6 +18,7 @@ final class World {
     final Random random;
     private final PriorityQueue<Event> events = new PriorityQueue<>();
     private final Thread thread = Thread.currentThread();
+    private volatile String intruder = "";
     private long now;
     private long count;
 
@@ -37,7 +38,8 @@ final class World {
     /** Has something happen later. */
     void after(long nanos, Runnable action) {
         if (Thread.currentThread() != thread) {
-            return; // The engine's questions have a clock of their own, which goes on when the world has ended.
+            intruder = Thread.currentThread().getName();
+            return;
         }
         events.add(new Event(now + Math.max(0, nanos), count++, action));
     }
@@ -51,6 +53,9 @@ final class World {
             next.action.run();
         }
         now = end;
+        if (!intruder.isEmpty()) {
+            throw new IllegalStateException("the run cannot be repeated: the thread " + intruder + " takes part");
+        }
     }
 
     /** How many things have happened or are to happen. */
