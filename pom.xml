@@ -1496,6 +1496,25 @@
       </properties>
     </profile>
     <profile>
+      <!-- One long test of real processes and nothing else, for as long as it takes: see docs/TESTING.md. -->
+      <id>campaign</id>
+      <activation>
+        <property>
+          <name>campaign</name>
+        </property>
+      </activation>
+      <properties>
+        <it.test>${campaign}</it.test>
+        <test>none</test>
+        <surefire.failIfNoSpecifiedTests>false</surefire.failIfNoSpecifiedTests>
+        <excludedGroups/>
+        <stave.test.seconds>0</stave.test.seconds>
+        <stave.chronicle.skip>true</stave.chronicle.skip>
+        <spotless.check.skip>true</spotless.check.skip>
+        <maven.javadoc.skip>true</maven.javadoc.skip>
+      </properties>
+    </profile>
+    <profile>
       <!-- Signs, and makes what a public repository takes: see docs/RELEASING.md. -->
       <id>release</id>
       <build>

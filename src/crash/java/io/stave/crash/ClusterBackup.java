@@ -2,6 +2,8 @@ package io.stave.crash;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.stave.Stave;
+import io.stave.StaveException;
 import io.stave.backup.BackupException;
 import io.stave.backup.Repository;
 import io.stave.crash.KeyHistory.Kind;
@@ -18,13 +20,17 @@ import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.HashSet;
 import java.util.List;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.FutureTask;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.function.Function;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -36,11 +42,47 @@ final class ClusterBackup {
     /** Nobody is promised that a backup is made or restored in time, so one that takes longer is left unjudged. */
     private static final int PATIENCE_SECONDS = 20;
 
-    private ClusterBackup() {}
+    private static final Pattern DIRECTORY = Pattern.compile("\"directory\":\"([^\"]*)\"");
 
-    /** Has a node make a backup of all shards, restores it, and adds what it has to the histories. */
-    static void ofShards(TestCluster cluster, TestNode node, List<KeyHistory> histories)
-            throws IOException, InterruptedException {
+    private final TestCluster cluster;
+    private final List<KeyHistory> histories;
+
+    /** Keys that were acknowledged before, and that nobody changes. */
+    private final Set<String> older;
+
+    /** A backup that begins now. */
+    ClusterBackup(TestCluster cluster, ClusterClients clients) {
+        this.cluster = cluster;
+        this.histories = clients.present();
+        this.older = new HashSet<>(clients.plain().there());
+        older.addAll(cluster.probes.witnesses());
+    }
+
+    /** Has a node make it, restores it, and adds what it has to the histories. Any fault may prevent it. */
+    void make(int which) throws IOException, InterruptedException {
+        TestNode node = cluster.node(which);
+        long start = System.nanoTime();
+        Matcher directory = DIRECTORY.matcher(cluster.ask(which, "POST", "/api/v1/checkpoint"));
+        long end = System.nanoTime();
+        if (directory.find()) {
+            Path copy = node.directory.resolve("restored");
+            synchronized (cluster) { // No power is cut while the disk is read.
+                try {
+                    var unused = Stave.restore(Path.of(directory.group(1)), copy);
+                    read(copy, start, end);
+                    cluster.did(Deed.BACKUP);
+                } catch (StaveException e) {
+                    if (which != cluster.spoilt()) { // else the checkpoint may have gone with the disk
+                        throw e;
+                    }
+                }
+            }
+        } else if (cluster.deeds().containsKey(Deed.DIVIDE)) { // Several shards have no checkpoint.
+            ofShards(node);
+        }
+    }
+
+    private void ofShards(TestNode node) throws IOException, InterruptedException {
         Path place = Files.createTempDirectory(node.directory, "backup");
         Path target = place.resolve("target");
         long start = System.nanoTime();
@@ -59,9 +101,9 @@ final class ClusterBackup {
                 TimeUnit.MILLISECONDS.sleep(50);
             }
             if (restore.join() == 0) {
-                read(data.resolve("store"), histories, start, end);
+                read(data.resolve("store"), start, end);
                 cluster.did(Deed.BACKUP_OF_SHARDS);
-            } else if (cluster.spoilt() == TestCluster.NOBODY) { // else a damaged disk may have given a part
+            } else if (!mayBeDamaged()) {
                 throw new AssertionError("the backup in " + target + " cannot be restored:\n" + restore.output());
             }
         }
@@ -70,6 +112,11 @@ final class ClusterBackup {
         } catch (IOException | UncheckedIOException e) {
             // A node has just tidied up there; the rest goes with the cluster.
         }
+    }
+
+    private boolean mayBeDamaged() {
+        int spoilt = cluster.spoilt();
+        return spoilt != TestCluster.NOBODY && cluster.node(spoilt).hadBadDisk;
     }
 
     /** Asks as {@code stave backup create} does, but never reads the node's disk, whose power may be cut meanwhile. */
@@ -97,11 +144,23 @@ final class ClusterBackup {
     }
 
     /** Adds what a restored store has to the histories, and deletes the store. */
-    static void read(Path store, List<KeyHistory> histories, long start, long end) throws IOException {
+    private void read(Path store, long start, long end) throws IOException {
         try (Replica data = new Replica(store, transaction -> new CompletableFuture<>(), Runnable::run)) {
-            addTo(histories, key -> data.get(Key.of(Namespace.DEFAULT, key.getBytes(UTF_8))), start, end);
+            Function<String, @Nullable Value> backup = key -> data.get(Key.of(Namespace.DEFAULT, key.getBytes(UTF_8)));
+            addTo(histories, backup, start, end);
+            if (!mayBeDamaged()) {
+                requireAll(older, backup);
+            }
         } finally {
             Scratch.deleteAll(store);
+        }
+    }
+
+    static void requireAll(Set<String> keys, Function<String, @Nullable Value> backup) {
+        List<String> missing =
+                keys.stream().filter(key -> backup.apply(key) == null).sorted().toList();
+        if (!missing.isEmpty()) {
+            throw new AssertionError("a backup lacks what was acknowledged before it began: " + missing);
         }
     }
 

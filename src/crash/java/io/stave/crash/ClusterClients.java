@@ -11,6 +11,7 @@ import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.SplittableRandom;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentMap;
@@ -45,6 +46,7 @@ final class ClusterClients implements AutoCloseable {
     private static final long SPREAD_NANOS = TimeUnit.SECONDS.toNanos(10);
 
     private static final int LOCKS = 2;
+    private static final String EXPIRING = "expiring-";
 
     private final List<InetSocketAddress> http;
     private final List<InetSocketAddress> redis;
@@ -56,6 +58,7 @@ final class ClusterClients implements AutoCloseable {
     private final boolean scripts;
     private final TestCluster cluster;
     private final PlainWrites plain = new PlainWrites();
+    private final Set<String> expired = ConcurrentHashMap.newKeySet();
     private final List<Thread> threads = new ArrayList<>();
     private final List<NodeWatch> watches = new ArrayList<>();
     private final AtomicLong values = new AtomicLong();
@@ -132,7 +135,7 @@ final class ClusterClients implements AutoCloseable {
         activity.writeLock().lock();
         try {
             loss.run();
-            plain.loseHandedOff();
+            nodes.forEach(plain::loseHandedOff);
             wereRecovered = true;
         } finally {
             activity.writeLock().unlock();
@@ -211,6 +214,10 @@ final class ClusterClients implements AutoCloseable {
     /** Held by who waits for all nodes, which takes long if one is down. */
     Semaphore waitsForAll() {
         return waitsForAll;
+    }
+
+    Errand expiring(int client) {
+        return new ExpiringKey.Writer(EXPIRING + client + "-", expired::add);
     }
 
     Errand lock(int client, String name) {
@@ -367,6 +374,7 @@ final class ClusterClients implements AutoCloseable {
                     found++;
                 }
                 if (found == keys.size()) {
+                    ExpiringKey.requireGone(Set.copyOf(expired), PlainWrites.list(at.web(), EXPIRING));
                     plain.check(at.web(), cluster.probes::refusedHandOffs, deadline - System.nanoTime());
                     plainToo = true;
                 }

@@ -252,7 +252,8 @@ final class ClusterOperator {
             } else if (!node.isAlive() && !node.isLost) {
                 cluster.start(which);
             }
-            return cluster.isReady(which) && (backups == null || cluster.probes.showsWitness(which));
+            return cluster.isReady(which)
+                    && (backups == null || cluster.probes.showsWitness(which) && cluster.probes.hasRestored(which));
         });
     }
 

@@ -168,6 +168,15 @@ class ClusterPromisesTest {
         assertFalse(violationsOfBackup("0", "0").isEmpty());
         assertFalse(violationsOfBackup("3", "3").isEmpty());
         breaks(() -> violationsOfBackup("1", "2"));
+        Map<String, Value> backup = Map.of("old", value("1"));
+        ClusterBackup.requireAll(Set.of("old"), backup::get);
+        breaks(() -> ClusterBackup.requireAll(Set.of("old", "older"), backup::get));
+    }
+
+    @Test
+    void keysThatHaveExpiredAreInNoLaterList() {
+        ExpiringKey.requireGone(Set.of("gone"), Set.of("alive"));
+        breaks(() -> ExpiringKey.requireGone(Set.of("gone"), Set.of("alive", "gone")));
     }
 
     /** A pair of keys is given 1 before a backup, 2 while it is made, and 3 after it. */

@@ -39,7 +39,7 @@ final class ClusterUser {
         this.reader = new KeyReader(clients, name, false);
         this.writer = new KeyWriter(clients, name, random, reader);
         this.errands = List.of(
-                new ExpiringKey.Writer("expiring-" + number + "-"),
+                clients.expiring(number),
                 clients.lock(number, name),
                 clients.limiter(),
                 new Pipeline("own-" + number),
@@ -119,7 +119,8 @@ final class ClusterUser {
     }
 
     private boolean writePlain(Connections at) throws IOException {
-        return clients.plain().write(at.web(), random.nextInt(4) == 0, request -> clients.insist(request, random));
+        return clients.plain()
+                .write(at.web(), at.node(), random.nextInt(4) == 0, request -> clients.insist(request, random));
     }
 
     private boolean read(KeyHistory history, Connections at, int how) throws IOException {

@@ -3,8 +3,11 @@ package io.stave.crash;
 import io.stave.crash.ServerConnection.Answer;
 import io.stave.crash.ServerConnection.Request;
 import java.io.IOException;
+import java.util.List;
+import java.util.Set;
 import java.util.SplittableRandom;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -65,6 +68,14 @@ final class ExpiringKey {
         return gone < LOOKS_AFTER;
     }
 
+    /** Judges a list that was made after some keys were found gone. */
+    static void requireGone(Set<String> expired, Set<String> listed) {
+        List<String> back = listed.stream().filter(expired::contains).toList();
+        if (!back.isEmpty()) {
+            throw new AssertionError(back + " are back after their end");
+        }
+    }
+
     /** Writes such keys, one after the other, and looks at them. */
     static final class Writer implements Errand {
 
@@ -74,12 +85,19 @@ final class ExpiringKey {
         private static final int READ = 5;
 
         private final String prefix;
+        private final Consumer<String> expired;
         private int count;
         private @Nullable ExpiringKey key;
 
-        /** Creates it; nobody else uses keys that begin like this. */
-        Writer(String prefix) {
+        /**
+         * Creates it.
+         *
+         * @param prefix nobody else uses keys that begin like this
+         * @param expired hears of each key that was found gone
+         */
+        Writer(String prefix, Consumer<String> expired) {
             this.prefix = prefix;
+            this.expired = expired;
         }
 
         @Override
@@ -97,6 +115,9 @@ final class ExpiringKey {
             Answer answer = server.call(server.get(now.key));
             if (!answer.isDone() || now.seen(!answer.isNothing(), start, System.nanoTime())) {
                 key = now;
+            }
+            if (answer.isNothing()) {
+                expired.accept(now.key);
             }
             return !answer.isRefused();
         }

@@ -134,7 +134,7 @@ final class KeyReader {
         return !redis.call("READWRITE").isRefused() && !answer.isRefused();
     }
 
-    /** Lists keys, over HTTP also in several pages: each is there if it was so when the walk came by. */
+    /** Lists a few keys: each is there if it was so when the walk came by. */
     boolean list(List<KeyHistory> histories, String prefix, Connections at, SplittableRandom random)
             throws IOException {
         long start = System.nanoTime();

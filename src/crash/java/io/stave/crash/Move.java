@@ -158,6 +158,7 @@ enum Move {
         void make(TestCluster cluster, int node, int amount) throws IOException, InterruptedException {
             if (cluster.node(node).runs() && cluster.spoil(node)) {
                 cluster.node(node).isLost = true;
+                cluster.node(node).hadBadDisk = true;
                 cluster.turnOn(node, Switches.LYING_DISK, 1);
                 TimeUnit.MILLISECONDS.sleep(amount % 3_000);
                 cluster.cutPower(node);
@@ -194,7 +195,7 @@ enum Move {
             }
         }
     },
-    /** The disk of the node is as it was when this schedule or an earlier one began. */
+    /** The disk of the node is as it was when this round or an earlier one began. */
     OLD_COPY(2) {
         @Override
         void make(TestCluster cluster, int node, int amount) throws IOException, InterruptedException {
@@ -332,13 +333,13 @@ enum Move {
         }
     };
 
-    /** A schedule ends with one of these. */
+    /** A round ends with one of these. */
     static final List<Move> ENDINGS = List.of(GO_ON_WITHOUT, GO_ON_WITHOUT, GO_AROUND, GO_ON_AFTER_TWO);
 
-    /** Each schedule has these, so that something goes on. */
+    /** Each round has these, so that something goes on. */
     static final Set<Move> CURES = EnumSet.of(START, RESUME, HEAL_NETWORK, CLOCK_IS_RIGHT, DISK_IS_WELL);
 
-    /** How often it is drawn, beside the others; 0 for those with which a schedule ends. */
+    /** How often it is drawn, beside the others; 0 for those with which a round ends. */
     final int weight;
 
     Move(int weight) {

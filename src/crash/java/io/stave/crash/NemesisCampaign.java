@@ -1,7 +1,8 @@
 package io.stave.crash;
 
+import static org.junit.jupiter.api.Assertions.assertDoesNotThrow;
 import static org.junit.jupiter.api.Assertions.assertEquals;
-import static org.junit.jupiter.api.Assertions.assertNotEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.stave.mutation.SeededBugs;
@@ -19,7 +20,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /**
- * Commands, not a part of the build: {@code mvn verify -Dit.test=NemesisCampaign#nothing*}. A cluster to which
+ * Commands, not a part of the build: {@code mvn verify -Dcampaign=NemesisCampaign#nothing*}. A cluster to which
  * everything happens at once, from a seed; and one that something happens to at each step of each procedure.
  * {@code -Dstave.crash.minutes=} says for how long, {@code -Dstave.crash.seed=} repeats one as far as threads allow,
  * {@code -Dstave.crash.schedule=} plays what an earlier run has printed, and {@code -Dstave.crash.release=} names the
@@ -28,7 +29,7 @@ import org.junit.jupiter.params.provider.MethodSource;
 class NemesisCampaign {
 
     /** A bug that shows in no trial within this time counts as not found. */
-    private static final int MINUTES_FOR_BUG = 10;
+    private static final int MINUTES_FOR_BUG = 30;
 
     private static final int MINUTES_TO_SHORTEN = 20;
 
@@ -59,24 +60,10 @@ class NemesisCampaign {
         return "release=" + Objects.requireNonNullElse(release, System.getProperty("java.class.path"));
     }
 
-    /** Leaves out what is not needed to find the same again. */
-    private Schedule shorten(Schedule found) throws Exception {
+    private Schedule shorten(Schedule found) {
         long end = System.nanoTime() + TimeUnit.MINUTES.toNanos(MINUTES_TO_SHORTEN);
-        Schedule shortest = found;
-        for (int length = found.entries().size() / 2; length > 0; length /= 2) {
-            for (int from = 0;
-                    from + length <= shortest.entries().size()
-                            && length < shortest.entries().size()
-                            && System.nanoTime() < end; ) {
-                Schedule part = shortest.without(from, from + length);
-                if (play(part.toString()).isEmpty()) {
-                    from += length;
-                } else {
-                    shortest = part;
-                }
-            }
-        }
-        return shortest;
+        return found.shortened(part -> System.nanoTime() < end
+                && !assertDoesNotThrow(() -> play(part.toString())).isEmpty());
     }
 
     /** Procedures and the shards that a cluster begins with: with several, replicas move. */
@@ -99,8 +86,14 @@ class NemesisCampaign {
         assertEquals("", run(ProcedureTrial.class, false, minutes, "procedures=UPGRADE", "release=" + release));
     }
 
+    /** Those that no simulation finds, or all whose names contain {@code -Dstave.crash.bug=}. */
     static List<String> bugs() {
-        return SeededBugs.names();
+        String chosen = System.getProperty("stave.crash.bug");
+        return chosen == null
+                ? SeededBugs.beyondSimulations()
+                : SeededBugs.names().stream()
+                        .filter(name -> name.contains(chosen))
+                        .toList();
     }
 
     /** Bugs that somebody chose who did not know the schedules. */
@@ -108,14 +101,24 @@ class NemesisCampaign {
     @MethodSource("bugs")
     void aSeededBugIsFound(String bug, @TempDir Path classes) throws Exception {
         SeededBugs.compile(bug, classes);
-        String seeded = "release=" + classes + File.pathSeparator + System.getProperty("java.class.path");
-        String found = run(NemesisTrial.class, true, MINUTES_FOR_BUG, seeded);
-        for (Iterator<String> next = procedures().iterator(); found.isEmpty() && next.hasNext(); ) {
-            List<String> settings = new ArrayList<>(List.of(next.next().split(" ")));
-            settings.add(seeded);
-            found = run(ProcedureTrial.class, true, MINUTES_FOR_BUG, settings.toArray(String[]::new));
+        boolean isFound = finds(NemesisTrial.class, classes);
+        for (Iterator<String> next = procedures().iterator(); !isFound && next.hasNext(); ) {
+            isFound = finds(ProcedureTrial.class, classes, next.next().split(" "));
         }
-        assertNotEquals("", found);
+        assertTrue(isFound, bug);
+    }
+
+    /** A trial also fails on a machine that is too busy, so it has to pass for as long without the bug. */
+    private boolean finds(Class<?> trial, Path bug, String... settings) throws Exception {
+        List<String> seeded = new ArrayList<>(List.of(settings));
+        seeded.add("release=" + bug + File.pathSeparator + System.getProperty("java.class.path"));
+        long start = System.nanoTime();
+        if (run(trial, true, MINUTES_FOR_BUG, seeded.toArray(String[]::new)).isEmpty()) {
+            return false;
+        }
+        int taken = 1 + (int) TimeUnit.NANOSECONDS.toMinutes(System.nanoTime() - start);
+        assertEquals("", run(trial, false, taken, settings), "without the bug");
+        return true;
     }
 
     private String run(Class<?> trial, boolean isWanted, int longest, String... settings) throws Exception {

@@ -1,6 +1,7 @@
 package io.stave.crash;
 
 import io.stave.crash.TestCluster.Deed;
+import java.io.IOException;
 import java.nio.file.Path;
 import java.util.EnumMap;
 import java.util.List;
@@ -9,8 +10,8 @@ import java.util.SplittableRandom;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Has clients use a cluster while everything goes wrong at once, as random {@link Schedule}s have it. After each all is
- * well again, and what the clients were answered is judged. Runs in a {@link Namespace#MACHINE}.
+ * Has clients use a cluster while everything goes wrong at once, as random {@link Schedule}s have it. After each round
+ * all is well again, and what the clients were answered is judged. Runs in a {@link Namespace#MACHINE}.
  */
 public final class NemesisTrial {
 
@@ -20,24 +21,27 @@ public final class NemesisTrial {
     private static final int LENGTH = 30;
 
     /** Then another one is founded: shards and upgrades cannot be undone. */
-    private static final int SCHEDULES_OF_A_CLUSTER = 8;
-
-    private static final int WORST_CLOCK_MILLIS = 10_000_000;
+    private static final int ROUNDS_OF_A_CLUSTER = 8;
 
     private final Map<String, String> settings;
     private final Map<Deed, Integer> deeds = new EnumMap<>(Deed.class);
-    private Schedule last = new Schedule(List.of());
-    private int schedules;
+    private final long end;
+
+    /** What has happened to the present cluster. */
+    private Schedule schedule;
+
+    private int rounds;
     private long writes;
     private long reads;
 
     private NemesisTrial(String[] arguments) {
         this.settings = Trials.settings(arguments);
+        this.end = System.nanoTime() + TimeUnit.MINUTES.toNanos(Long.parseLong(settings.get("minutes")));
     }
 
     /**
-     * Arguments, each as {@code name=value}: {@code directory}, {@code seed}, {@code schedules} or {@code minutes}, or
-     * one {@code schedule} to be played, and {@code release}, the class path that the nodes run, if it is another one.
+     * Arguments, each as {@code name=value}: {@code directory}, {@code seed}, {@code minutes}, perhaps one
+     * {@code schedule} to be played, and {@code release}, the class path that the nodes run, if it is another one.
      */
     public static void main(String[] arguments) {
         int exit = 1;
@@ -53,36 +57,71 @@ public final class NemesisTrial {
         Path directory = Path.of(settings.get("directory"));
         SplittableRandom random = new SplittableRandom(Long.parseLong(settings.get("seed")));
         String release = settings.getOrDefault("release", System.getProperty("java.class.path"));
-        long end =
-                System.nanoTime() + TimeUnit.MINUTES.toNanos(Long.parseLong(settings.getOrDefault("minutes", "600")));
         String given = settings.get("schedule");
-        int most = given != null ? 1 : Integer.parseInt(settings.getOrDefault("schedules", "1000000"));
         List<String> rules = Rules.options(Rules.CLUSTER, "fault", 1, directory);
         boolean survived;
         do {
-            long clock = random.nextBoolean() ? 0 : random.nextInt(-WORST_CLOCK_MILLIS, WORST_CLOCK_MILLIS);
-            int drift = random.nextBoolean() ? 0 : Move.drift(random.nextInt(Integer.MAX_VALUE));
-            System.out.println("The first clock is wrong by " + clock + " ms, and drifts by " + drift + " in 1000");
-            int enough = Math.min(most, schedules + SCHEDULES_OF_A_CLUSTER);
-            Path place = directory.resolve("cluster-" + schedules);
-            try (JudgedCluster judged = new JudgedCluster(place, rules, release, clock, drift, random.split())) {
+            schedule = given != null ? Schedule.parse(given) : Schedule.founding(random);
+            Path place = directory.resolve("cluster-" + rounds);
+            try (JudgedCluster judged =
+                    new JudgedCluster(place, rules, release, schedule.clock(), schedule.drift(), random.split())) {
                 survived = judged.survives(() -> {
-                    do {
-                        last = given != null ? Schedule.parse(given) : Schedule.random(random.split(), LENGTH);
-                        System.out.println(last);
-                        last.play(judged.cluster, judged.clients);
-                        schedules++;
-                    } while (judged.judge() && schedules < enough && System.nanoTime() < end);
+                    if (given != null ? playGiven(judged) : playRandom(judged, random)) {
+                        backUp(judged.cluster);
+                    }
                 });
                 judged.cluster.deeds().forEach((deed, times) -> deeds.merge(deed, times, Integer::sum));
                 writes += judged.clients.writes.get();
                 reads += judged.clients.reads.get();
             }
-        } while (survived && schedules < most && System.nanoTime() < end);
-        System.out.println("In all " + schedules + " schedules, " + writes + " writes, " + reads + " reads: " + deeds);
+        } while (survived && given == null && System.nanoTime() < end);
+        System.out.println("In all " + rounds + " rounds, " + writes + " writes, " + reads + " reads: " + deeds);
         if (!survived) {
-            System.out.println(FOUND + last);
+            System.out.println(FOUND + schedule);
         }
         return survived ? 0 : ClusterTrial.CONVICTED;
+    }
+
+    private boolean playGiven(JudgedCluster judged) throws IOException, InterruptedException {
+        for (Schedule round : schedule.rounds()) {
+            if (!play(judged, round)) {
+                return false;
+            }
+        }
+        return true;
+    }
+
+    private boolean playRandom(JudgedCluster judged, SplittableRandom random) throws IOException, InterruptedException {
+        do {
+            schedule = schedule.withRound(random.split(), LENGTH);
+            if (!play(judged, schedule.lastRound())) {
+                return false;
+            }
+        } while (schedule.rounds().size() < ROUNDS_OF_A_CLUSTER && System.nanoTime() < end);
+        return true;
+    }
+
+    /** Returns whether nothing was wrong. */
+    private boolean play(JudgedCluster judged, Schedule round) throws IOException, InterruptedException {
+        System.out.println(round);
+        round.play(judged.cluster, judged.clients);
+        rounds++;
+        return judged.judge();
+    }
+
+    /** Faults may prevent the backups of a schedule, but nothing excuses a healed cluster. */
+    private static void backUp(TestCluster cluster) throws IOException, InterruptedException {
+        long begun = System.nanoTime();
+        int before = backups(cluster);
+        while (backups(cluster) == before) {
+            if (cluster.isOverdue(begun)) {
+                throw new AssertionError("a cluster in which all is well makes no backup");
+            }
+            cluster.backUp(cluster.members().first());
+        }
+    }
+
+    private static int backups(TestCluster cluster) {
+        return cluster.deeds().getOrDefault(Deed.BACKUP, 0) + cluster.deeds().getOrDefault(Deed.BACKUP_OF_SHARDS, 0);
     }
 }

@@ -11,11 +11,13 @@ import java.util.TreeSet;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.concurrent.atomic.AtomicLongArray;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import java.util.stream.Collectors;
 
 /**
  * Writes at {@code one}, each of a key of its own: what was acknowledged or handed off has to be there in the end. To
@@ -77,15 +79,19 @@ final class PlainWrites {
     private final AtomicLong handedOff = new AtomicLong();
     private final AtomicLong listed = new AtomicLong();
 
-    /** How often a node has lost its disk. */
-    private volatile long losses;
+    /** The node that was asked, by key. */
+    private final Map<String, Integer> takers = new ConcurrentHashMap<>();
+
+    /** How often each node has lost its disk. */
+    private final AtomicLongArray losses = new AtomicLongArray(TestCluster.MOST_NODES);
 
     /** The last key at the last {@link #turn}. */
     private String checked = "";
 
     /** Writes a key at a node, or deletes one; returns whether the node goes on taking requests. */
-    boolean write(ServerConnection web, boolean deletes, Elsewhere elsewhere) throws IOException {
+    boolean write(ServerConnection web, int node, boolean deletes, Elsewhere elsewhere) throws IOException {
         String key = key(count.incrementAndGet());
+        takers.put(key, node);
         fates.put(key, Fate.UNKNOWN);
         if (deletes) {
             Answer put = web.call(Request.http("PUT", key, "value"));
@@ -93,11 +99,11 @@ final class PlainWrites {
                 return !put.isRefused();
             }
         }
-        long lossesBefore = losses;
+        long lossesBefore = losses.get(node);
         Answer answer = web.call(Request.http(deletes ? "DELETE" : "PUT", key, deletes ? "" : "value", ONE));
         Fate fate = fate(answer, deletes);
         synchronized (this) { // The disk may have been lost before this client came to read its answer.
-            fates.put(key, fate.mayWait() && losses != lossesBefore ? Fate.UNKNOWN : fate);
+            fates.put(key, fate.mayWait() && losses.get(node) != lossesBefore ? Fate.UNKNOWN : fate);
         }
         if (answer.isHandedOff()) {
             handedOff.incrementAndGet();
@@ -106,13 +112,13 @@ final class PlainWrites {
                 throw new AssertionError("the node that has taken a write of " + key + " does not show it");
             }
             if (!deletes && handedOff.get() % 2 == 0) {
-                overtake(key, elsewhere, lossesBefore);
+                overtake(key, node, elsewhere, lossesBefore);
             }
         }
         return !answer.isRefused();
     }
 
-    private void overtake(String key, Elsewhere elsewhere, long lossesBefore) throws IOException {
+    private void overtake(String key, int node, Elsewhere elsewhere, long lossesBefore) throws IOException {
         LockSupport.parkNanos(LATER_NANOS);
         // Only a key that is still absent shows that the earlier write has not got through, by a copy of it perhaps.
         boolean isFirst = handedOff.get() % 4 == 0
@@ -125,7 +131,7 @@ final class PlainWrites {
             Answer unused = elsewhere.insist(Request.http("PUT", key, LATER));
         }
         synchronized (this) {
-            overtaken.put(key, isFirst && losses == lossesBefore); // else it may have gone with a disk
+            overtaken.put(key, isFirst && losses.get(node) == lossesBefore); // else it may have gone with a disk
         }
     }
 
@@ -149,7 +155,7 @@ final class PlainWrites {
         Map<String, Fate> expected = Map.copyOf(fates);
         long deadline = System.nanoTime() + patienceNanos;
         while (true) {
-            Map<String, Fate> wrong = wrong(expected, list(web), refusals);
+            Map<String, Fate> wrong = wrong(expected, list(web, PREFIX), refusals);
             if (wrong.isEmpty()) {
                 checkOvertaken(web, refusals, deadline);
                 return;
@@ -201,10 +207,18 @@ final class PlainWrites {
     }
 
     /** A node loses its disk, and with it what it has taken alone. */
-    synchronized void loseHandedOff() {
-        losses++;
-        fates.replaceAll((key, fate) -> fate.mayWait() ? Fate.UNKNOWN : fate);
-        overtaken.clear();
+    synchronized void loseHandedOff(int node) {
+        losses.incrementAndGet(node);
+        Predicate<String> isItsOwn = key -> takers.getOrDefault(key, node) == node;
+        fates.replaceAll((key, fate) -> fate.mayWait() && isItsOwn.test(key) ? Fate.UNKNOWN : fate);
+        overtaken.replaceAll((key, isListed) -> isListed && !isItsOwn.test(key));
+    }
+
+    /** Keys whose value was acknowledged. */
+    Set<String> there() {
+        return fates.keySet().stream()
+                .filter(key -> fates.get(key) == Fate.THERE)
+                .collect(Collectors.toSet());
     }
 
     /** For the reader: how many writes were handed off, and how many of them had to give way. */
@@ -219,17 +233,19 @@ final class PlainWrites {
         checked = key(count.get());
         fates.keySet().removeIf(key -> key.compareTo(before) <= 0);
         overtaken.keySet().removeIf(key -> key.compareTo(before) <= 0);
+        takers.keySet().removeIf(key -> key.compareTo(before) <= 0);
     }
 
     private static String key(long number) {
         return PREFIX + String.format("%09d", number);
     }
 
-    private static Set<String> list(ServerConnection web) throws IOException {
+    /** The keys that begin with something, page by page. */
+    static Set<String> list(ServerConnection web, String prefix) throws IOException {
         NavigableSet<String> found = new TreeSet<>();
         String cursor = "";
         for (int limit = FIRST_PAGE; ; limit = Math.min(2 * limit, LONGEST_PAGE)) {
-            String path = "/api/v1/keys?limit=" + limit + "&prefix=" + PREFIX + cursor;
+            String path = "/api/v1/keys?limit=" + limit + "&prefix=" + prefix + cursor;
             Answer page = web.call(new Request("GET " + path + " HTTP/1.1\r\nHost: localhost\r\n\r\n"));
             if (!page.isDone()) {
                 throw new IOException("refused: " + web.refusal());

@@ -41,7 +41,11 @@ final class Probes {
 
     private static final Answer NONE = new Answer(503, null);
 
+    private static final Pattern VERSION = Pattern.compile("\"version\":(\\d+)");
+
     private final TestCluster cluster;
+    private volatile Set<String> witnesses = Set.of();
+    private String restored = "";
 
     Probes(TestCluster cluster) {
         this.cluster = cluster;
@@ -97,7 +101,7 @@ final class Probes {
                 .toList();
         return answers.stream()
                         .map(CompletableFuture::join)
-                        .filter(Answer::isDone)
+                        .filter(answer -> answer.status() == 200)
                         .count()
                 == KEYS;
     }
@@ -133,6 +137,38 @@ final class Probes {
     void putWitness() throws InterruptedException {
         cluster.await(() -> ask(cluster.members().first(), Request.http("PUT", WITNESS, WITNESS_VALUE))
                 .isDone());
+        witnesses = Set.of(WITNESS);
+    }
+
+    /** The key of the witness, if that was written. */
+    Set<String> witnesses() {
+        return witnesses;
+    }
+
+    /**
+     * Judges a node that was founded with a backup: it has the same keys and versions as the first one that was, which
+     * nothing has disturbed, and its own versions are higher. Returns whether it has answered.
+     */
+    boolean hasRestored(int node) {
+        Answer list =
+                ask(node, new Request("GET /api/v1/keys?values=true&prefix=g HTTP/1.1\r\nHost: localhost\r\n\r\n"));
+        Answer put = ask(node, Request.http("PUT", "after-restore", "value"));
+        if (list.status() != 200 || put.status() != 200) {
+            return false;
+        }
+        restored = restored.isEmpty() ? list.text() : restored;
+        if (!list.text().equals(restored)) {
+            throw new AssertionError("one backup was restored as " + restored + ", and as " + list.text());
+        }
+        long highest = VERSION.matcher(restored)
+                .results()
+                .mapToLong(found -> Long.parseLong(found.group(1)))
+                .max()
+                .orElseThrow(() -> new AssertionError("a backup has none of the clients' keys"));
+        if (put.version() <= highest) {
+            throw new AssertionError("version " + put.version() + " follows a backup that has " + highest);
+        }
+        return true;
     }
 
     boolean allShowWitness() {

@@ -14,11 +14,14 @@ import java.util.concurrent.TimeUnit;
 enum Procedure {
     /** Another cluster begins, with the data of a backup or none. */
     FOUND("create", "restore") {
+        private static final int WRITES_IN_BACKUP = 50;
+
         @Override
         Run begin(TestCluster cluster, SplittableRandom random) throws InterruptedException {
             int node = cluster.operator.spare();
             Path backups = cluster.node(node).directory.resolve("backups");
             if (!Files.exists(backups)) {
+                cluster.awaitWrites(WRITES_IN_BACKUP);
                 cluster.operator.backUp(node, backups);
             }
             return new Run(node, NOBODY, () -> {

@@ -7,13 +7,17 @@ import java.util.Collections;
 import java.util.List;
 import java.util.SplittableRandom;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Predicate;
 import java.util.stream.Collectors;
 
 /**
  * Moves in their order, whatever the state of the cluster: any part of a schedule is one too, so that one that has
  * found a fault can be shortened.
+ *
+ * @param clock by how many milliseconds that of the first node is wrong when the cluster is founded
+ * @param drift by how many thousandths it runs too fast
  */
-record Schedule(List<Entry> entries) {
+record Schedule(long clock, int drift, List<Entry> entries) {
 
     /** In the place of a node: the one that leads then. */
     private static final int LEADER = -1;
@@ -23,6 +27,8 @@ record Schedule(List<Entry> entries) {
 
     private static final int LONGEST_PAUSE = 1_200;
     private static final int MOST_AMOUNT = 1_000_000;
+    private static final int WORST_CLOCK_MILLIS = 10_000_000;
+    private static final String FOUNDED = ": ";
     private static final String END = "; ";
 
     /**
@@ -60,11 +66,18 @@ record Schedule(List<Entry> entries) {
         }
     }
 
+    /** How a cluster begins; it has no moves yet. */
+    static Schedule founding(SplittableRandom random) {
+        long clock = random.nextBoolean() ? 0 : random.nextInt(-WORST_CLOCK_MILLIS, WORST_CLOCK_MILLIS);
+        int drift = random.nextBoolean() ? 0 : Move.drift(random.nextInt(Integer.MAX_VALUE));
+        return new Schedule(clock, drift, List.of());
+    }
+
     /**
-     * Draws from a part of the moves, which is another one each time: among all of them, kills would wipe out whatever
-     * the rare ones have built up.
+     * The same with one more round. That draws from a part of the moves, which is another one each time: among all of
+     * them, kills would wipe out whatever the rare ones have built up.
      */
-    static Schedule random(SplittableRandom random, int length) {
+    Schedule withRound(SplittableRandom random, int length) {
         List<Move> moves = new ArrayList<>();
         for (Move move : Move.values()) {
             if (Move.CURES.contains(move)) {
@@ -73,19 +86,60 @@ record Schedule(List<Entry> entries) {
                 moves.addAll(Collections.nCopies(move.weight, move));
             }
         }
-        List<Entry> entries = new ArrayList<>();
+        List<Entry> more = new ArrayList<>(entries);
         for (int i = 0; i < length; i++) {
-            entries.add(Entry.random(random, moves.get(random.nextInt(moves.size()))));
+            more.add(Entry.random(random, moves.get(random.nextInt(moves.size()))));
         }
-        entries.add(Entry.random(random, Move.ENDINGS.get(random.nextInt(Move.ENDINGS.size()))));
-        return new Schedule(entries);
+        more.add(Entry.random(random, Move.ENDINGS.get(random.nextInt(Move.ENDINGS.size()))));
+        return new Schedule(clock, drift, more);
     }
 
     static Schedule parse(String text) {
-        return new Schedule(Arrays.stream(text.split(END)).map(Entry::parse).toList());
+        String[] parts = text.split(FOUNDED);
+        String[] founding = parts[0].strip().split(" ");
+        return new Schedule(
+                Long.parseLong(founding[0]),
+                Integer.parseInt(founding[1]),
+                Arrays.stream(parts[1].split(END)).map(Entry::parse).toList());
     }
 
-    /** The one that a trial has named as the last before something was wrong. */
+    /** Its parts, each up to one of the {@link Move#ENDINGS}. After each all is healed and judged. */
+    List<Schedule> rounds() {
+        List<Schedule> rounds = new ArrayList<>();
+        for (int from = 0, to = 1; to <= entries.size(); to++) {
+            if (to == entries.size() || Move.ENDINGS.contains(entries.get(to - 1).move)) {
+                rounds.add(new Schedule(clock, drift, entries.subList(from, to)));
+                from = to;
+            }
+        }
+        return rounds;
+    }
+
+    Schedule lastRound() {
+        List<Schedule> rounds = rounds();
+        return rounds.isEmpty() ? this : rounds.get(rounds.size() - 1);
+    }
+
+    /** Leaves out what is not needed to find something again; stays as it is if it finds nothing a second time. */
+    Schedule shortened(Predicate<Schedule> finds) {
+        Schedule shortest = finds.test(lastRound()) ? lastRound() : this;
+        if (shortest == this && (rounds().size() < 2 || !finds.test(this))) {
+            return this;
+        }
+        for (int length = shortest.entries.size() / 2; length > 0; length /= 2) {
+            for (int from = 0; from + length <= shortest.entries.size() && length < shortest.entries.size(); ) {
+                Schedule part = shortest.without(from, from + length);
+                if (finds.test(part)) {
+                    shortest = part;
+                } else {
+                    from += length;
+                }
+            }
+        }
+        return shortest;
+    }
+
+    /** The one that a trial has played to the cluster in which something was wrong. */
     static Schedule foundIn(String output) {
         return output.lines()
                 .map(String::strip)
@@ -96,17 +150,17 @@ record Schedule(List<Entry> entries) {
     }
 
     /** The same without the entries from one to before another; their pauses stay. */
-    Schedule without(int from, int to) {
+    private Schedule without(int from, int to) {
         List<Entry> left = new ArrayList<>(entries.subList(0, from));
         int pause = entries.subList(from, to).stream().mapToInt(Entry::pause).sum();
         for (Entry entry : entries.subList(to, entries.size())) {
             left.add(new Entry(entry.pause + pause, entry.move, entry.node, entry.amount));
             pause = 0;
         }
-        return new Schedule(left);
+        return new Schedule(clock, drift, left);
     }
 
-    /** Makes the moves, and waits until all is well again. */
+    /** Makes the moves of one round, and waits until all is well again. */
     void play(TestCluster cluster, ClusterClients clients) throws IOException, InterruptedException {
         for (Entry entry : entries) {
             if (entry.move == Move.OLD_COPY) {
@@ -133,6 +187,7 @@ record Schedule(List<Entry> entries) {
     /** As {@link #parse} reads it. */
     @Override
     public String toString() {
-        return entries.stream().map(Entry::toString).collect(Collectors.joining(END));
+        return clock + " " + drift + FOUNDED
+                + entries.stream().map(Entry::toString).collect(Collectors.joining(END));
     }
 }

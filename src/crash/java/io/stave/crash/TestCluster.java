@@ -1,7 +1,5 @@
 package io.stave.crash;
 
-import io.stave.Stave;
-import io.stave.StaveException;
 import io.stave.cluster.ClusterClient;
 import io.stave.cluster.Founding;
 import io.stave.cluster.node.NodeDirectory;
@@ -25,7 +23,6 @@ import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.concurrent.ConcurrentSkipListSet;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
-import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
@@ -49,7 +46,6 @@ final class TestCluster implements AutoCloseable {
 
     private static final int HTTP = 7379;
     private static final int REDIS = 6379;
-    private static final Pattern DIRECTORY = Pattern.compile("\"directory\":\"([^\"]*)\"");
     private static final String READY = "  redis-cli";
 
     /** In the status of a node, which names itself before the others. */
@@ -167,7 +163,7 @@ final class TestCluster implements AutoCloseable {
         return ask(node, "GET", path);
     }
 
-    private String ask(int node, String method, String path) {
+    String ask(int node, String method, String path) {
         try (ServerConnection connection =
                 new ServerConnection(http().get(node), true, 5_000).logIn(path.equals("/readyz") ? "" : token)) {
             String head = method + " " + path + " HTTP/1.1\r\nHost: localhost\r\nContent-Length: 0\r\n\r\n";
@@ -381,7 +377,7 @@ final class TestCluster implements AutoCloseable {
     /** Notes that a node which does not run has lost what it alone had. */
     void hasForgotten(int which) {
         nodes.get(which).losses.incrementAndGet();
-        clients.plain().loseHandedOff();
+        clients.plain().loseHandedOff(which);
     }
 
     /** Has a node go back to its copy; it does not run. */
@@ -428,28 +424,7 @@ final class TestCluster implements AutoCloseable {
 
     /** Has a node take a backup while clients write, and compares it with what they were answered. */
     void backUp(int which) throws IOException, InterruptedException {
-        TestNode node = nodes.get(which);
-        List<KeyHistory> histories = clients.present();
-        long start = System.nanoTime();
-        String report = ask(which, "POST", "/api/v1/checkpoint");
-        long end = System.nanoTime();
-        Matcher directory = DIRECTORY.matcher(report);
-        if (directory.find()) {
-            did(Deed.BACKUP);
-            Path copy = node.directory.resolve("restored");
-            synchronized (this) { // No power is cut while the disk is read.
-                try {
-                    var unused = Stave.restore(Path.of(directory.group(1)), copy);
-                    ClusterBackup.read(copy, histories, start, end);
-                } catch (StaveException e) {
-                    if (which != spoilt) {
-                        throw e;
-                    }
-                }
-            }
-        } else if (deeds.containsKey(Deed.DIVIDE)) { // Several shards have no checkpoint.
-            ClusterBackup.ofShards(this, node, histories);
-        }
+        new ClusterBackup(this, clients).make(which);
     }
 
     /** Begins to upload a long value to a node. */
@@ -573,7 +548,10 @@ final class TestCluster implements AutoCloseable {
         }
         if (spoilt != NOBODY) {
             // A node that joins anew leaves behind what it took alone before it knew that it had forgotten something.
-            clients.plain().loseHandedOff();
+            clients.plain().loseHandedOff(spoilt);
+        }
+        for (int node : members) {
+            nodes.get(node).requireNoLoss();
         }
         spoilt = NOBODY;
         wasHelped = false;
@@ -605,16 +583,17 @@ final class TestCluster implements AutoCloseable {
      */
     synchronized void tend(int which) {
         TestNode node = nodes.get(which);
+        node.requireNoDifference();
         try {
             if (which == spoilt && node.hasSaid("empty its directory")) {
                 kill(which);
                 wipe(which);
                 wasHelped = true;
-            } else if ((which == spoilt || spoilt == NOBODY)
+            } else if ((which == spoilt || spoilt == NOBODY && node.losses.get() > 0)
                     && node.isAlive()
                     && node.hasSaid("Restart it: then it joins")) {
                 kill(which);
-                clients.plain().loseHandedOff();
+                clients.plain().loseHandedOff(which);
                 wasHelped = true;
             }
         } catch (IOException | InterruptedException e) {
@@ -662,6 +641,7 @@ final class TestCluster implements AutoCloseable {
     private void launch(int which, List<String> arguments) throws IOException {
         TestNode node = nodes.get(which);
         if (node.process != null) {
+            node.requireNoDifference();
             node.keepOutput();
         }
         List<String> all = new ArrayList<>(options);

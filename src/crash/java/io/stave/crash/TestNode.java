@@ -40,6 +40,14 @@ final class TestNode {
     /** Whether {@link #rot} has damaged what it has now. */
     volatile boolean hasRotted;
 
+    /** Whether its disk has ever lied or damaged something. */
+    volatile boolean hadBadDisk;
+
+    /** What it was called when all were last well, and how often that has changed. */
+    private String lastName = "";
+
+    private int renamings;
+
     volatile @Nullable Jvm process;
     private volatile boolean paused;
 
@@ -109,6 +117,22 @@ final class TestNode {
     String name() throws IOException {
         NodeFile file = NodeFile.read(NodeDirectory.of(data()));
         return file == null ? "" : file.self().toString();
+    }
+
+    /** A node that has lost something joins again under a new name, and nobody would notice the loss. */
+    void requireNoLoss() throws IOException {
+        String now = name();
+        if (!lastName.isEmpty() && !now.equals(lastName) && ++renamings > losses.get()) {
+            throw new AssertionError(lastName + " has joined again as " + now + ", though its disk has lost nothing");
+        }
+        lastName = now;
+    }
+
+    /** A replica that the others find different is replaced, and nobody would notice that either. */
+    void requireNoDifference() {
+        if (!hadBadDisk && hasSaid("is not that of the majority")) {
+            throw new AssertionError("a node whose disk is sound has other data than the rest:\n" + process.output());
+        }
     }
 
     /** Whether it has got the data of its cluster, or has founded that. */
@@ -200,6 +224,7 @@ final class TestNode {
     /** Changes a bit wherever its files have some bytes, also while it runs. */
     void rot(byte[] bytes) throws IOException {
         hasRotted = true;
+        hadBadDisk = true;
         String sought = new String(bytes, StandardCharsets.ISO_8859_1);
         try (Stream<Path> all = Files.walk(data())) {
             for (Path file : all.filter(Files::isRegularFile).toList()) {
@@ -217,6 +242,7 @@ final class TestNode {
 
     /** Changes a bit in one of its files; it does not run. */
     void damage(SplittableRandom random) throws IOException {
+        hadBadDisk = true;
         List<Path> files;
         try (Stream<Path> all = Files.walk(data())) {
             files = all.filter(

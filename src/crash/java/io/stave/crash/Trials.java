@@ -46,6 +46,8 @@ final class Trials {
         Scratch scratch = Scratch.create("cluster");
         List<String> arguments = new ArrayList<>(List.of("directory=" + scratch.path(), "isolated=" + isolated));
         arguments.addAll(settings);
+        System.out.println(main.getSimpleName() + " "
+                + arguments.stream().filter(one -> !one.startsWith("release=")).toList());
         try (Jvm trial = Jvm.start(isolated ? Namespace.MACHINE : List.of(), main, List.of(), arguments)) {
             int exit = trial.join(PATIENCE.plusMinutes(minutes));
             System.out.println(trial.output());

@@ -18,6 +18,14 @@ public final class SeededBugs {
         return Mutants.seeded().stream().map(Mutant::name).toList();
     }
 
+    /** {@return the names of those that take real nodes to be found} */
+    public static List<String> beyondSimulations() {
+        return Mutants.seeded().stream()
+                .filter(bug -> bug.tests().isEmpty())
+                .map(Mutant::name)
+                .toList();
+    }
+
     /**
      * Compiles the classes that have a bug, against the classes of this process.
      *
