@@ -263,6 +263,15 @@ enum Move {
             cluster.tokens.delete(node, amount);
         }
     },
+    /** All nodes cut their logs often from now on, as under a heavy load: who is away for a moment needs a snapshot. */
+    SNAPSHOTS(3) {
+        @Override
+        void make(TestCluster cluster, int node, int amount) throws IOException {
+            for (int member : cluster.members()) {
+                cluster.turnOn(member, Switches.SNAPSHOTS, 1);
+            }
+        }
+    },
     BACKUP(2) {
         @Override
         void make(TestCluster cluster, int node, int amount) {

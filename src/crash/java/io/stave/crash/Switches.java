@@ -31,7 +31,10 @@ public final class Switches {
     /** How many milliseconds it takes from another node to this one and back; see {@link Distance}. */
     public static final String DISTANCE = "distance";
 
-    static final List<String> NAMES = List.of(DISTANCE, CLOCK, DRIFT, LYING_DISK, SLOW_DISK, FAILING_DISK);
+    /** Whether a snapshot is taken every few seconds. */
+    public static final String SNAPSHOTS = "snapshots";
+
+    static final List<String> NAMES = List.of(SNAPSHOTS, DISTANCE, CLOCK, DRIFT, LYING_DISK, SLOW_DISK, FAILING_DISK);
 
     private static final Path DIRECTORY = Path.of(System.getProperty("stave.crash.switches", "no-switches"));
 

@@ -51,6 +51,9 @@ final class Computer {
     /** Whether the disk has no space left. */
     boolean isFull;
 
+    /** Whether its disk fails when it copies the next snapshot. */
+    boolean failsToCopy;
+
     /** By how much the time of day is wrong here. */
     long wrongMillis;
 
@@ -117,6 +120,7 @@ final class Computer {
 
     /** One of the next calls fails that write data. */
     void failDisk(Random random) {
+        failsToCopy = true;
         List<Files> all = List.copyOf(files.values());
         all.get(random.nextInt(all.size()))
                 .data

@@ -1,5 +1,6 @@
 package io.stave.cluster.simulation;
 
+import java.io.UncheckedIOException;
 import com.alipay.sofa.jraft.entity.LogId;
 import com.alipay.sofa.jraft.entity.PeerId;
 import com.alipay.sofa.jraft.error.InvokeTimeoutException;
@@ -394,6 +395,10 @@ final class Process {
 
         @Override
         public void exchange(SimulatedDirectory copy) {
+            if (computer.failsToCopy) {
+                computer.failsToCopy = false;
+                throw new UncheckedIOException(new IOException("Input/output error"));
+            }
             files.data = copy.afterCrash(CrashState.everything());
         }
 

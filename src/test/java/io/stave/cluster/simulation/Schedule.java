@@ -19,6 +19,7 @@ record Schedule(long seed, int nodes, int wayMillis, List<Step> steps) {
 
     private static final int REQUESTS = 200;
     private static final int MOST_FAULTS = 14;
+    private static final int SNAPSHOTS = 20;
 
     /** So many requests are under way when something happens to a node, for that is when they go wrong. */
     private static final int BESIDE = 5;
@@ -78,17 +79,26 @@ record Schedule(long seed, int nodes, int wayMillis, List<Step> steps) {
             steps.add(new Step(random.nextInt(MILLIS), Kind.DIVISION, random.nextLong()));
         }
         for (int i = random.nextInt(MOST_FAULTS); i > 0; i--) {
-            Kind kind = kinds.get(random.nextInt(kinds.size()));
-            int millis = BESIDE_MILLIS + random.nextInt(MILLIS);
-            for (int request = 0; request < BESIDE; request++) {
-                int before = random.nextInt(BESIDE_MILLIS);
-                steps.add(new Step(millis - before, Kind.REQUEST, random.nextLong()));
+            add(kinds.get(random.nextInt(kinds.size())), random, steps);
+        }
+        if (seed % 3 == 0) { // Logs are short, as under a heavy load: who is away for a moment needs a snapshot.
+            Random more = new Random(~seed);
+            for (int i = 0; i < SNAPSHOTS; i++) {
+                add(Kind.SNAPSHOT, more, steps);
             }
-            steps.add(new Step(millis, kind, random.nextLong()));
         }
         steps.sort((one, other) -> Integer.compare(one.millis, other.millis));
         return new Schedule(
                 seed, random.nextInt(4) == 0 ? 5 : 3, random.nextInt(5) == 0 ? random.nextInt(60) : 0, steps);
+    }
+
+    private static void add(Kind kind, Random random, List<Step> steps) {
+        int millis = BESIDE_MILLIS + random.nextInt(MILLIS);
+        for (int request = 0; request < BESIDE; request++) {
+            int before = random.nextInt(BESIDE_MILLIS);
+            steps.add(new Step(millis - before, Kind.REQUEST, random.nextLong()));
+        }
+        steps.add(new Step(millis, kind, random.nextLong()));
     }
 
     /** Whether nothing happens that holds up keys which are to expire. */

@@ -1,5 +1,6 @@
 package io.stave.cluster.simulation;
 
+import java.io.UncheckedIOException;
 import com.alipay.sofa.jraft.Closure;
 import com.alipay.sofa.jraft.Status;
 import com.alipay.sofa.jraft.closure.ReadIndexClosure;
@@ -353,7 +354,7 @@ final class SimulatedEngine extends NodeImpl {
                 try {
                     SimulatedMember.takeOver(machine(), snapshot.last(), () -> host.exchange(snapshot.data()));
                     host.applied(applied);
-                } catch (StaveException e) {
+                } catch (StaveException | UncheckedIOException e) {
                     fail();
                 }
             });
