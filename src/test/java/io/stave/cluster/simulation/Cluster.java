@@ -132,7 +132,6 @@ final class Cluster {
     void start(int node) {
         if (computer(node).process() == null) {
             computer(node).files.values().forEach(files -> files.data.heal()); // Else somebody starts it again.
-            computer(node).failsToCopy = false;
             var unused = new Process(this, computer(node), members.get(node));
         }
     }

@@ -106,6 +106,7 @@ final class Process {
                 if (replica != null) {
                     files.data = files.data.crash(CrashState.everything()); // Its disk has failed.
                 }
+                computer.failsToCopy = false; // No start fails here.
                 Replica opened = new Replica(options -> store(files.data, options), log, Runnable::run, Map.of());
                 ReplicaMachine applying = SimulatedMember.machine(context, opened, starting);
                 Member member = SimulatedMember.of(context, opened, applying, starting, NO_LOG);

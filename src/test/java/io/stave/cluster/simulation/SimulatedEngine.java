@@ -48,6 +48,9 @@ final class SimulatedEngine extends NodeImpl {
     private static final long READ = TimeUnit.MILLISECONDS.toNanos(2_000);
 
     private final NodeOptions options = new NodeOptions();
+    /** The copy for a snapshot is begun so much later than other things, and entries are applied meanwhile. */
+    private static final int SNAPSHOT_DELAYS = 200;
+
     private final PeerId self;
     private final List<PeerId> members;
     private final EngineFiles storage;
@@ -388,7 +391,7 @@ final class SimulatedEngine extends NodeImpl {
                 return; // The next one may succeed.
             }
             LogId last = new LogId(applied, storage.term(applied));
-            after(host.delay(), () -> {
+            after(SNAPSHOT_DELAYS * host.delay(), () -> {
                 if (last.getIndex() > storage.base()) {
                     List<Entry> rest =
                             storage.entries.subList((int) (last.getIndex() - storage.base()), storage.entries.size());
