@@ -171,6 +171,11 @@ final class ClusterClients implements AutoCloseable {
         return cluster.hasAllEverywhere();
     }
 
+    /** A write at {@code all} does not wait for a replica that was just given up, and that may still be read. */
+    boolean keepsItsReplicas(int node) {
+        return cluster.hasAllEverywhere() && !cluster.node(node).isLeaving;
+    }
+
     boolean isClosed() {
         return closed;
     }

@@ -118,7 +118,8 @@ final class KeyReader {
             Found found = found(history, answer);
             add(history, Kind.OLD_READ, 0, found.value, oldest, node);
             if (found.version != 0) {
-                clients.versions(history.key()).read(history.key(), found.value, found.version, least);
+                long known = clients.keepsItsReplicas(node) ? least : 0;
+                clients.versions(history.key()).read(history.key(), found.value, found.version, known);
             }
         }
         return !answer.isRefused();
