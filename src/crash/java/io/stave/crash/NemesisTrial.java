@@ -30,6 +30,7 @@ public final class NemesisTrial {
     /** What has happened to the present cluster. */
     private Schedule schedule;
 
+    private int clusters;
     private int rounds;
     private long writes;
     private long reads;
@@ -92,8 +93,10 @@ public final class NemesisTrial {
     }
 
     private boolean playRandom(JudgedCluster judged, SplittableRandom random) throws IOException, InterruptedException {
+        // Shards stay, so nearly all rounds would have them.
+        boolean mayDivide = clusters++ % 2 == 1;
         do {
-            schedule = schedule.withRound(random.split(), LENGTH);
+            schedule = schedule.withRound(random.split(), LENGTH, mayDivide);
             if (!play(judged, schedule.lastRound())) {
                 return false;
             }

@@ -76,13 +76,15 @@ record Schedule(long clock, int drift, List<Entry> entries) {
     /**
      * The same with one more round. That draws from a part of the moves, which is another one each time: among all of
      * them, kills would wipe out whatever the rare ones have built up.
+     *
+     * @param mayDivide whether the cluster may get shards
      */
-    Schedule withRound(SplittableRandom random, int length) {
+    Schedule withRound(SplittableRandom random, int length, boolean mayDivide) {
         List<Move> moves = new ArrayList<>();
         for (Move move : Move.values()) {
             if (Move.CURES.contains(move)) {
                 moves.addAll(Collections.nCopies(move.weight / 2, move));
-            } else if (random.nextBoolean()) {
+            } else if (random.nextBoolean() && (mayDivide || move != Move.DIVIDE)) {
                 moves.addAll(Collections.nCopies(move.weight, move));
             }
         }

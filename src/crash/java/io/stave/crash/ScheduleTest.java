@@ -25,7 +25,8 @@ class ScheduleTest {
     @Test
     void whatIsPrintedIsReadAgain() {
         SplittableRandom random = new SplittableRandom(1);
-        Schedule schedule = Schedule.founding(random).withRound(random, 30).withRound(random, 30);
+        Schedule schedule =
+                Schedule.founding(random).withRound(random, 30, true).withRound(random, 30, true);
         assertEquals(schedule, Schedule.foundIn("before\n" + NemesisTrial.FOUND + schedule + "\nafter"));
         assertEquals(
                 List.of(31, 31),

@@ -1,6 +1,5 @@
 package io.stave.cluster.simulation;
 
-import java.io.UncheckedIOException;
 import com.alipay.sofa.jraft.entity.LogId;
 import com.alipay.sofa.jraft.entity.PeerId;
 import com.alipay.sofa.jraft.error.InvokeTimeoutException;
@@ -48,6 +47,7 @@ import io.stave.service.ServiceException.Reason;
 import io.stave.service.Transaction;
 import io.stave.service.Transaction.Outcome;
 import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.nio.file.Path;
 import java.time.Instant;
 import java.time.InstantSource;

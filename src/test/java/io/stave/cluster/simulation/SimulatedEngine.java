@@ -1,6 +1,5 @@
 package io.stave.cluster.simulation;
 
-import java.io.UncheckedIOException;
 import com.alipay.sofa.jraft.Closure;
 import com.alipay.sofa.jraft.Status;
 import com.alipay.sofa.jraft.closure.ReadIndexClosure;
@@ -18,6 +17,7 @@ import io.stave.cluster.group.ReplicaMachine;
 import io.stave.cluster.group.SimulatedMember;
 import io.stave.cluster.simulation.EngineFiles.Entry;
 import io.stave.cluster.simulation.EngineFiles.Snapshot;
+import java.io.UncheckedIOException;
 import java.lang.reflect.Field;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
