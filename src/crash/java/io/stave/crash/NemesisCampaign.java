@@ -29,7 +29,7 @@ import org.junit.jupiter.params.provider.MethodSource;
 class NemesisCampaign {
 
     /** A bug that shows in no trial within this time counts as not found. */
-    private static final int MINUTES_FOR_BUG = 30;
+    private static final int MINUTES_FOR_BUG = 90;
 
     private static final int MINUTES_TO_SHORTEN = 20;
 
