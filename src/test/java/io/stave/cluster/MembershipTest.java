@@ -89,7 +89,7 @@ class MembershipTest extends TestNodes {
         ReplicatedStore leader = leader();
         int failed = (nodes.indexOf(leader) + 1) % 3;
         PeerId leaving = nodes.get((failed + 1) % 3).member().self();
-        until(() -> leader.member().voters().size() == 3);
+        until(() -> leader.member().voters().size() == 3 && !leader.member().isAdding());
         nodes.get(failed).member().stop(); // Its machine still answers.
         CompletionException refusal =
                 assertThrows(CompletionException.class, leader.member().remove(leaving)::join);
@@ -97,6 +97,7 @@ class MembershipTest extends TestNodes {
         assertTrue(why.contains(address(nodes.get(failed)) + " does not answer"), why);
         assertEquals(1, once(leader, new Add(key("after"), 1)));
         restart(failed);
+        awaitReady(nodes);
     }
 
     /** Whoever types the command where a node has failed. */

@@ -224,7 +224,7 @@ class PagesTest {
 
     private static String troubleWithOption(String option) {
         Matcher test =
-                Pattern.compile("-D(?:test|campaign)=([A-Za-z]+)(?:#.*)?").matcher(option);
+                Pattern.compile("-D(?:test|campaign)='?([A-Za-z]+)(?:#.*)?").matcher(option);
         boolean known = !test.matches()
                 || Pages.sources().stream()
                         .anyMatch(file -> file.getFileName().toString().equals(test.group(1) + ".java"));

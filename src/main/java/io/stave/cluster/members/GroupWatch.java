@@ -135,7 +135,8 @@ final class GroupWatch {
                     + comparison.last().index() + " of the log");
         }
         long well = voters.stream().filter(Other::isWell).count();
-        if (well > (voters.size() + 1) / 2 && !supervisor.damage().isEmpty()) {
+        int all = voters.size() + (shard.member().votes() ? 1 : 0);
+        if (well > all / 2 && !supervisor.damage().isEmpty()) {
             supervisor.distrust(supervisor.damage());
         }
         boolean tight = context.space().refusal() != null; // a snapshot keeps files that merges want to delete
