@@ -16,7 +16,7 @@ import org.jspecify.annotations.Nullable;
  *     goes on with the log's
  * @param since up to when the node knew what was written in the key's shard, by the time of that one's log
  * @param known the highest version that it knew there: the time of a log may stand still, and what comes next has the
- *     same
+ *     same. With {@link #NO_VERSION} the write is judged by its times alone
  * @param sure whether {@code taken} can be compared with the times of the log; if not, all counts as later that the
  *     node did not know of
  */
@@ -24,6 +24,9 @@ public record HandOff(Command write, long taken, long since, long known, boolean
 
     /** For so long the cluster remembers when keys were deleted. */
     public static final long REMEMBERED_MILLIS = TimeUnit.DAYS.toMillis(1);
+
+    /** In the place of {@link #known}: all nodes can read and judge such a write, those of the first release too. */
+    public static final long NO_VERSION = -1;
 
     /** Why it is not done. The order is that of the numbers in stored answers: new ones go to the end. */
     public enum Refusal {
@@ -50,6 +53,25 @@ public record HandOff(Command write, long taken, long since, long known, boolean
 
     public HandOff(Command write, long taken, long since, long known) {
         this(write, taken, since, known, true);
+    }
+
+    /**
+     * {@return the same with {@link #NO_VERSION}} What came at the very time of {@link #since} counts as unknown then.
+     */
+    public HandOff byTimesAlone() {
+        return new HandOff(write, taken, since - 1, NO_VERSION).at(taken, sure);
+    }
+
+    /**
+     * {@return the same as if the node had taken it at another time}
+     *
+     * @param isSure whether that time can be compared with those of the log
+     */
+    public HandOff at(long time, boolean isSure) {
+        // Times alone cannot say that they are unsure, but the oldest one gives way to all that the node did not know.
+        return known == NO_VERSION
+                ? new HandOff(write, isSure ? time : since, since, known)
+                : new HandOff(write, time, since, known, isSure);
     }
 
     /** {@return whether a transaction is one write that depends on nothing, and can be done later} */
@@ -122,7 +144,11 @@ public record HandOff(Command write, long taken, long since, long known, boolean
             return Refusal.OLDER;
         }
         Value found = state.get(key());
-        return found != null && found.isConditional() && found.version() > known ? Refusal.CONDITIONAL : null;
+        return found != null && found.isConditional() && !isKnown(found) ? Refusal.CONDITIONAL : null;
+    }
+
+    private boolean isKnown(Value value) {
+        return known == NO_VERSION ? value.written() <= since : value.version() <= known;
     }
 
     @Override

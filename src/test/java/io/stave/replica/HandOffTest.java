@@ -253,6 +253,31 @@ class HandOffTest {
         refused(Refusal.LATE, at(11 + HandOff.REMEMBERED_MILLIS, unsure));
     }
 
+    /** Replicas of the first release apply the same entry, and have to come to the same end. */
+    @Test
+    void aWriteWithoutAVersionIsJudgedByItsTimes() {
+        at(10, put("lock", Value.NEVER, Condition.ABSENT));
+        refused(Refusal.OLDER, at(20, new HandOff(put("late"), START + 10, START + 10, HandOff.NO_VERSION)));
+        refused(Refusal.CONDITIONAL, at(21, new HandOff(put("late"), START + 15, START + 9, HandOff.NO_VERSION)));
+        assertTrue(at(22, new HandOff(put("late"), START + 15, START + 10, HandOff.NO_VERSION))
+                .done());
+        assertEquals(START + 15, replica.get(KEY).written());
+    }
+
+    @Test
+    void timesAloneGiveWayWhereAVersionWould() {
+        at(5, put("known"));
+        at(10, new Put(OTHER, new byte[1]));
+        HandOff late = replica.handOff(put("late"), START + 30).byTimesAlone();
+        assertEquals(HandOff.NO_VERSION, late.known());
+        assertTrue(at(10, late.at(START + 30, false)).done(), "nothing has come that its node did not know of");
+        at(10, put("lock", Value.NEVER, Condition.PRESENT));
+        refused(Refusal.CONDITIONAL, at(40, late));
+        at(41, put("next"));
+        refused(Refusal.OLDER, at(60, late.at(START + 50, false)));
+        assertTrue(at(61, late.at(START + 50, true)).done());
+    }
+
     /** Another shard has it, whose log may say that it is earlier. */
     @Test
     void aNodeKnowsNothingOfAKeyThatHasMoved() {

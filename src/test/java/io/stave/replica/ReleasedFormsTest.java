@@ -1,5 +1,6 @@
 package io.stave.replica;
 
+import java.security.MessageDigest;
 import static java.nio.charset.StandardCharsets.US_ASCII;
 import static java.util.stream.Collectors.toSet;
 import static org.junit.jupiter.api.Assertions.assertEquals;
@@ -88,7 +89,7 @@ class ReleasedFormsTest {
             "a:1:2",
             "why",
             new Transaction(
-                    List.of(new HandOff(new Delete(K), TIME, TIME - 1, 7)),
+                    List.of(new HandOff(new Delete(K), TIME, TIME - 1, HandOff.NO_VERSION)),
                     List.of(),
                     false,
                     new Idempotency(Namespace.DEFAULT, new byte[9], new byte[32])));
@@ -147,7 +148,8 @@ class ReleasedFormsTest {
         all.put("copy", new Copy(K, L, true, false));
         all.put("add chunk", new AddChunk(K, 7, 2, bytes("ab")));
         all.put("drop chunks", new DropChunks(K, 7));
-        all.put("hand off", new HandOff(new Put(K, bytes("v")), TIME, TIME - 1, 7, false));
+        all.put("hand off", new HandOff(new Put(K, bytes("v")), TIME, TIME - 1, HandOff.NO_VERSION));
+        all.put("hand off with version", new HandOff(new Put(K, bytes("v")), TIME, TIME - 1, 7, false));
         all.put("divide", new Divide(7, new Slots(8192, 16384), List.of("a:1:2", "b:1:3"), false));
         all.put("divide inheriting", new Divide(7, new Slots(8192, 16384), List.of("a:1:2", "b:1:3"), true));
         all.put("raise versions", new RaiseVersions(3));
@@ -169,6 +171,17 @@ class ReleasedFormsTest {
         TransactionForm.Stamped stamped = TransactionForm.decode(ByteBuffer.wrap(bytes));
         assertEquals(TIME, stamped.time());
         return entry(stamped.transaction());
+    }
+
+    /** Whoever makes a failing test pass by changing such a line has broken the upgrade, and hidden it. */
+    @Test
+    void theLinesOfTheFirstReleaseNeverChange() throws Exception {
+        try (InputStream file = ReleasedFormsTest.class.getResourceAsStream("forms.txt")) {
+            assertEquals(
+                    "105f01ad359e3f1cdfa18c2e65950238d2086bddf257819ccf95d2385fc94aeb",
+                    hex(MessageDigest.getInstance("SHA-256").digest(file.readNBytes(2_980))),
+                    "put back the first lines of forms.txt, and add new ones at its end");
+        }
     }
 
     @Test

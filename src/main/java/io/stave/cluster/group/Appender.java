@@ -46,6 +46,9 @@ final class Appender {
         if (refusal != null) {
             return CompletableFuture.completedFuture(Answer.refused(refusal));
         }
+        if (context.keepUpWithTimeOfDay(replica) && !context.node().clock().isKnown()) {
+            return CompletableFuture.completedFuture(null);
+        }
         Stamp stamp = context.clock().begin();
         if (stamp == null) {
             return CompletableFuture.completedFuture(null);

@@ -24,8 +24,11 @@ public final class Forms {
     /** Divisions whose new shard inherits the epoch and the time of day. */
     public static final int INHERITANCE = 6;
 
+    /** Hand-offs that say which version their node knew, and whether their time is sure. */
+    public static final int KNOWN_VERSIONS = 7;
+
     /** What this release knows. For the next new form, add a number above, and ask {@link #has} before it is used. */
-    public static final int LATEST = INHERITANCE;
+    public static final int LATEST = KNOWN_VERSIONS;
 
     /**
      * What the first release knows. Its leaders write down what all others say in the field {@link #FIRST_FIELD}, and
@@ -54,6 +57,11 @@ public final class Forms {
     /** Whether all nodes know what has this number. */
     public boolean has(int form) {
         return agreed >= form;
+    }
+
+    /** Whether a node of the first release has been a member, and may still be one. */
+    boolean mayHaveFirstRelease() {
+        return agreed == FIRST;
     }
 
     /** Says up to which number all nodes know them. */

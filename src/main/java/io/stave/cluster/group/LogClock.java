@@ -116,6 +116,13 @@ public final class LogClock {
         }
     }
 
+    /** Goes on to where entries have this time, unless it is later already. */
+    synchronized void reach(long ofEntry) {
+        long least = ofEntry + SLACK_MILLIS - monotonic();
+        offset = Math.max(offset, least);
+        sure = Math.max(sure, least);
+    }
+
     /**
      * This node leads from now on, and has applied all entries up to one with this time. Its own are later by two
      * milliseconds at least: a write that a node took alone comes between, if it knew nothing later.

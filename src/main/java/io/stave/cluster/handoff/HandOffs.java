@@ -1,5 +1,6 @@
 package io.stave.cluster.handoff;
 
+import io.stave.cluster.group.Forms;
 import com.alipay.sofa.jraft.entity.PeerId;
 import com.alipay.sofa.jraft.util.Endpoint;
 import io.stave.cluster.group.Contact;
@@ -176,9 +177,10 @@ public final class HandOffs implements AutoCloseable {
     private HandOff handOff(Command write, long taken) {
         int number = router.number(write.key());
         LocalShard here = shards.local(number);
-        return here == null
+        HandOff handOff = here == null
                 ? new HandOff(write, taken, shards.logTime(number), shards.version(number))
                 : here.member().replica().handOff(write, taken);
+        return node.forms().has(Forms.KNOWN_VERSIONS) ? handOff : handOff.byTimesAlone();
     }
 
     private Item keep(Command write) {

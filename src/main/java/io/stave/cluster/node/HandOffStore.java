@@ -101,7 +101,7 @@ public final class HandOffStore implements AutoCloseable {
          * @param sure whether that time can be compared with others
          */
         public Item at(long taken, boolean sure) {
-            HandOff moved = new HandOff(write().write(), taken, write().since(), write().known(), sure);
+            HandOff moved = write().at(taken, sure);
             return new Item(
                     node, refusal, new Transaction(List.of(moved), List.of(), false, transaction.idempotency()));
         }

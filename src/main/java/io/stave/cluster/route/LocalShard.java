@@ -417,7 +417,9 @@ public final class LocalShard implements Shard, KeyWatch.Watched, AutoCloseable 
             // The engine may notice only at the next entry that the new node has all.
             var unused = toLeader.execute(TIME);
         }
-        agreeOnTimeOfDay();
+        if (!context.keepUpWithTimeOfDay(replica())) {
+            agreeOnTimeOfDay();
+        }
         if (isMember && !member().hasFailed()) {
             freshness.checkLag(context.number() == GroupContext.HOME);
         }

@@ -168,11 +168,12 @@ public final class Shards implements ShardSource, AutoCloseable {
         NodeContext node = home.context().node();
         said.values().stream()
                 .flatMap(List::stream)
-                .filter(replica -> replica.leads() && replica.logTime() != 0) // 0 if its release does not say it
+                .filter(replica -> replica.leads() && (replica.logTime() != 0 || node.clock().isKnown()))
                 .filter(leader -> !hasGivenSlots(leader))
                 .forEach(leader -> logs.heard(
                         leader.number(),
-                        leader.logTime(),
+                        // The first release does not say it, for there it is the time of day.
+                        leader.logTime() != 0 ? leader.logTime() : node.clock().millis(),
                         node.epoch().get(),
                         leader.applied(),
                         node.handOffs().contact(leader.number()).isInDoubt()));

@@ -135,7 +135,7 @@ public final class Link extends SimpleChannelInboundHandler<ByteBuf> {
         return isUp() && silentNanos() > LOST_NANOS;
     }
 
-    /** Whether the other node passes requests on. */
+    /** Whether the other node passes requests on, and takes those that were. */
     boolean isRouted() {
         return clock != null;
     }

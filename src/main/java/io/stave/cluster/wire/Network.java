@@ -275,10 +275,12 @@ public final class Network implements AutoCloseable {
      */
     void passOn(String address, Message request, long nanos, Link.Callback callback) {
         PeerId to = PeerId.parsePeer(address);
-        if (to == null) {
-            callback.accept(null, new UndoneException("there is no node " + address));
+        Link link = to == null ? null : live(to.getEndpoint());
+        if (link == null || !link.isRouted()) {
+            // A node of the first release hangs up on who speaks in the name of another.
+            callback.accept(null, new UndoneException("nothing can be passed on to " + address));
         } else {
-            live(to.getEndpoint()).call(address, request, nanos, PASSED_ON_MILLIS, LateException.allowed(callback));
+            link.call(address, request, nanos, PASSED_ON_MILLIS, LateException.allowed(callback));
         }
     }
 

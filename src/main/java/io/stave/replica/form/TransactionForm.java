@@ -103,6 +103,7 @@ public final class TransactionForm {
     private static final byte ADD_TO_FIELD = 18;
     private static final byte ADD_DECIMAL_TO_FIELD = 19;
     private static final byte DIVIDE_INHERITING = 20;
+    private static final byte HAND_OFF_WITH_VERSION = 21;
 
     private static final int HAS_CHUNKS = 1;
     private static final int HAS_CONTENT_TYPE = 2;
@@ -234,15 +235,22 @@ public final class TransactionForm {
         } else if (command instanceof HashCommand change) {
             write(change, out);
         } else if (command instanceof HandOff handOff) {
-            out.writeByte(HAND_OFF);
-            out.writeLong(handOff.taken());
-            out.writeLong(handOff.since());
-            out.writeLong(handOff.known());
-            out.writeBoolean(handOff.sure());
-            write(handOff.write(), out);
+            write(handOff, out);
         } else {
             throw new IllegalArgumentException("no form for " + command.getClass());
         }
+    }
+
+    private static void write(HandOff handOff, DataOutputStream out) throws IOException {
+        boolean hasVersion = handOff.known() != HandOff.NO_VERSION;
+        out.writeByte(hasVersion ? HAND_OFF_WITH_VERSION : HAND_OFF);
+        out.writeLong(handOff.taken());
+        out.writeLong(handOff.since());
+        if (hasVersion) {
+            out.writeLong(handOff.known());
+            out.writeBoolean(handOff.sure());
+        }
+        write(handOff.write(), out);
     }
 
     private static void write(HashCommand command, DataOutputStream out) throws IOException {
@@ -357,11 +365,11 @@ public final class TransactionForm {
             }
             return new PutNew(puts);
         }
-        if (kind == HAND_OFF) {
+        if (kind == HAND_OFF || kind == HAND_OFF_WITH_VERSION) {
             long taken = in.getLong();
             long since = in.getLong();
-            long known = in.getLong();
-            boolean sure = in.get() != 0;
+            long known = kind == HAND_OFF ? HandOff.NO_VERSION : in.getLong();
+            boolean sure = kind == HAND_OFF || in.get() != 0;
             return new HandOff(command(in), taken, since, known, sure);
         }
         Key key = key(in);

@@ -1,5 +1,7 @@
 package io.stave.cluster.group;
 
+import static org.junit.jupiter.api.Assertions.assertTrue;
+import java.util.List;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNull;
 
@@ -76,6 +78,37 @@ class TimeOfDayTest extends TestLeader {
         correctAll();
         applyAll();
         assertEquals(5 * HOUR, replica.get(KEY).expiry());
+    }
+
+    /** This node has started with a log that was idle for long. A leader of that release would end the gap at once. */
+    @Test
+    void besideTheFirstReleaseEntriesHaveTheTimeOfDay() {
+        context.node().forms().agreed(Forms.FIRST);
+        expireAt(Value.NEVER);
+        assertTrue(log.isEmpty(), "this machine's clock alone may be wrong");
+
+        long timeOfDay = knowTimeOfDay();
+        expireAt(Value.NEVER);
+        applyAll();
+        assertTrue(replica.time() >= timeOfDay);
+    }
+
+    @Test
+    void aNodeThatHasMissedTheLastUpgradeLeavesTheLogBehind() {
+        setBehind(HOUR);
+        applyAll();
+        long before = replica.time();
+        context.node().forms().agreed(Forms.FIRST);
+        long unused = knowTimeOfDay();
+        expireAt(Value.NEVER);
+        applyAll();
+        assertEquals(before, replica.time());
+    }
+
+    private long knowTimeOfDay() {
+        ClusterClock clock = context.node().clock();
+        clock.decide(context.self(), List.of(context.self()));
+        return clock.millis();
     }
 
     @Test

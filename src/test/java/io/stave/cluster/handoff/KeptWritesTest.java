@@ -1,5 +1,7 @@
 package io.stave.cluster.handoff;
 
+import io.stave.service.HandOff;
+import io.stave.cluster.group.Forms;
 import static java.nio.charset.StandardCharsets.US_ASCII;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNull;
@@ -50,8 +52,8 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** What a follower shows of a write that it has kept, when the leader has a later one that the follower lacks. */
-class OvertakenWritesTest {
+/** How a follower keeps a write, and what it shows of it when the leader has a later one that the follower lacks. */
+class KeptWritesTest {
 
     private static final Key KEY = Key.of(Namespace.DEFAULT, new byte[] {1});
     private static final PeerId SELF = new PeerId("127.0.0.1", 1);
@@ -100,7 +102,7 @@ class OvertakenWritesTest {
                 () -> {});
         ShardSource shards = fake(
                 ShardSource.class, (proxy, method, given) -> method.getName().equals("map") ? ShardMap.WHOLE : shard);
-        Others others = fake(Others.class, (proxy, method, given) -> null);
+        Others others = fake(Others.class, (proxy, method, given) -> method.getName().equals("answering") ? List.of() : null);
         handOffs = new HandOffs(SELF, node, shards, others, new Router(shards), () -> true);
 
         write(put("old"));
@@ -172,6 +174,24 @@ class OvertakenWritesTest {
         catchUp();
         assertEquals("later", get());
         assertEquals(List.of(), timers);
+    }
+
+    /** Such a node may get a copy, lead the group, or apply the entry. */
+    @Test
+    void whileANodeOfTheFirstReleaseMayBeThereAWriteIsKeptAsThatCanReadIt() {
+        node.forms().agreed(Forms.KNOWN_VERSIONS - 1);
+        assertEquals(HandOff.NO_VERSION, takeAlone().known());
+        node.forms().agreed(Forms.KNOWN_VERSIONS);
+        assertEquals(shard.replica().state().version(), takeAlone().known());
+    }
+
+    private HandOff takeAlone() {
+        assertTrue(shard.contact().isDue());
+        nanos += TimeUnit.MINUTES.toNanos(1);
+        Outcome outcome =
+                handOffs.execute(Transaction.of(put("alone")), Consistency.ONE).join();
+        assertEquals(Result.Status.HANDED_OFF, outcome.result().status());
+        return node.handOffs().store().get(KEY).write();
     }
 
     @Test
