@@ -26,7 +26,11 @@ public final class Proof {
 
     /** One in so many of them in a build, all of them in the proof. */
     public static <T> List<T> some(List<T> all, int oneIn) {
-        int step = of(oneIn, 1, 1);
+        return every(of(oneIn, 1, 1), all);
+    }
+
+    /** The first, and from there one in so many. */
+    public static <T> List<T> every(int step, List<T> all) {
         List<T> chosen = new ArrayList<>();
         for (int i = 0; i < all.size(); i += step) {
             chosen.add(all.get(i));

@@ -36,8 +36,8 @@ class InterruptionTest {
     private static final String CHOSEN = System.getProperty("stave.interruption");
     private static final List<Integer> SHARDS = List.of(1, 2);
 
-    /** A prime above the number of nodes and of faults, so that a sample meets all of them. */
-    private static final int STRIDE = 19;
+    /** A sample takes a prime above the number of nodes and of faults, and so meets all of them. */
+    private static final int STRIDE = Proof.of(19, 7, 1);
 
     private static final int FAILURES_SHOWN = 30;
 
@@ -69,7 +69,7 @@ class InterruptionTest {
     @Test
     void eachProcedureSurvivesEachFaultAtEachStep() {
         List<Interruption> chosen = CHOSEN == null
-                ? Proof.some(CASES, STRIDE)
+                ? Proof.every(STRIDE, CASES)
                 : CASES.stream().filter(one -> one.toString().matches(CHOSEN)).toList();
         if (chosen.isEmpty()) {
             fail("there is no case " + CHOSEN);

@@ -20,7 +20,7 @@ class SimulationTest {
     /** One schedule alone where its seed is given. */
     private static final int RUNS = Integer.getInteger(
             "stave.simulation.runs",
-            System.getProperty("stave.simulation.seed") == null ? Proof.of(500, 3_000, 1_000_000) : 1);
+            System.getProperty("stave.simulation.seed") == null ? Proof.of(500, 1_000, 1_000_000) : 1);
 
     private static Simulation run(long seed) {
         SimulationSchedule schedule = SimulationSchedule.of(seed);

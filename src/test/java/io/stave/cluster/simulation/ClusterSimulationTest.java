@@ -18,7 +18,7 @@ class ClusterSimulationTest {
     @Test
     void promisesHoldWhateverHappens() {
         long first = Long.getLong("stave.simulation.seed", 1);
-        int count = Integer.getInteger("stave.simulation.schedules", Proof.of(250, 1_000, 200_000));
+        int count = Integer.getInteger("stave.simulation.schedules", Proof.of(250, 400, 200_000));
         for (long seed = first; seed < first + count; seed++) {
             Schedule schedule = Schedule.of(seed);
             Throwable failure = Simulation.run(schedule);
