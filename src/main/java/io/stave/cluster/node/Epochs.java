@@ -29,6 +29,10 @@ public record Epochs(List<Epoch> all, long led) {
      */
     record Epoch(long number, List<String> lost) {
 
+        Epoch {
+            lost = lost.stream().sorted().toList(); // The first release has them in the order in which they joined.
+        }
+
         /** Nodes that joined later did not hear who was lost, in an earlier release. */
         private boolean isLike(Epoch other) {
             return number == other.number && (lost.equals(other.lost) || lost.isEmpty() || other.lost.isEmpty());
@@ -62,7 +66,7 @@ public record Epochs(List<Epoch> all, long led) {
 
     /** The same with another epoch, in which nobody has led yet. */
     public Epochs with(long number, Collection<String> lost) {
-        Epoch next = new Epoch(number, lost.stream().sorted().toList());
+        Epoch next = new Epoch(number, List.copyOf(lost));
         return new Epochs(Stream.concat(all.stream(), Stream.of(next)).toList(), led);
     }
 
@@ -96,6 +100,17 @@ public record Epochs(List<Epoch> all, long led) {
      * @param isMember whether the other one counts it among the members
      */
     public boolean areOver(Epochs other, boolean isMember) {
+        return completedBy(other).giveWayTo(other.completedBy(this), isMember);
+    }
+
+    /** The first release remembers the last epoch alone. Those before it are taken to be what another node knows. */
+    private Epochs completedBy(Epochs other) {
+        long first = all.isEmpty() ? 0 : all.get(0).number();
+        Stream<Epoch> before = other.all.stream().filter(epoch -> epoch.number() < first);
+        return new Epochs(Stream.concat(before, all.stream()).toList(), led);
+    }
+
+    private boolean giveWayTo(Epochs other, boolean isMember) {
         if (common(all, other.all) == other.all.size()) {
             return false; // The other one knows nothing of which this one has not heard.
         }

@@ -21,9 +21,9 @@ class EpochsTest {
     private static List<Epochs> all() {
         List<Epochs> all = new ArrayList<>(List.of(Epochs.NONE));
         for (long led = 0; led <= 2; led++) {
-            for (int first = 0; first < 8; first++) {
+            for (int first = 1; first < 8; first++) {
                 for (int second = 0; second < 8; second++) {
-                    Epochs begun = first == 0 ? Epochs.NONE : Epochs.NONE.with(1, of(first));
+                    Epochs begun = Epochs.NONE.with(1, of(first));
                     Epochs both = second == 0 ? begun : begun.with(2, of(second));
                     all.add(new Epochs(both.all(), Math.min(led, both.number())));
                 }
@@ -102,6 +102,24 @@ class EpochsTest {
             assertEquals(epochs, Epochs.decode(epochs.encode(), epochs.led()));
             assertEquals(epochs, Epochs.NONE.heard(epochs.addTo(Fields.of())));
         }
+    }
+
+    @Test
+    void theOrderInWhichTheFirstReleaseHasWrittenTheLostDoesNotMatter() {
+        Epochs own = Epochs.decode("1=c:1:5,b:1:5", 1);
+        assertFalse(own.areOver(own.heard(Fields.of("epoch", 1, "lost", List.of("c:1:5", "b:1:5"))), true));
+    }
+
+    /** The first release has kept the second of two epochs alone. */
+    @Test
+    void anUpgradedNodeFollowsTheEpochsThatItHasForgotten() {
+        Epochs upgraded = Epochs.decode("2=b:1:5,c:1:5", 2);
+        Epochs lost = Epochs.NONE.with(1, NODES.subList(0, 1)).whenLed();
+        Epochs whole = lost.with(2, NODES.subList(1, 3)).whenLed();
+        assertFalse(upgraded.areOver(whole, true));
+        assertFalse(whole.areOver(upgraded, true));
+        assertFalse(upgraded.areOver(lost, false));
+        assertTrue(lost.areOver(upgraded, false));
     }
 
     /** It says the last one alone, and who has joined it does not know who was lost. */
