@@ -183,14 +183,15 @@ public final class Admission {
     private CompletableFuture<Boolean> admit(PeerId peer, Struct request) {
         PeerId replaced = PeerId.parsePeer(Fields.text(request, "replaces"));
         String region = Fields.text(request, "region");
+        int reads = Forms.of(request);
         return replaced != null && members().contains(replaced) && isDivided()
                 ? controller
                         .applicants()
-                        .admit(peer, new Joining(region, null))
+                        .admit(peer, new Joining(region, null, reads))
                         .thenCompose(in -> in
                                 ? leave(replaced).thenApply(begun -> true)
                                 : CompletableFuture.completedFuture(false))
-                : controller.applicants().admit(peer, new Joining(region, replaced));
+                : controller.applicants().admit(peer, new Joining(region, replaced, reads));
     }
 
     private CompletableFuture<?> remove(PeerId member, String why) {

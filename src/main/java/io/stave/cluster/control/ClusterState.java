@@ -48,8 +48,9 @@ record ClusterState(
      *
      * @param region where it is; empty if nobody has said
      * @param replaced a member that is to leave when this one has the data; null if there is none
+     * @param forms up to which it can read them
      */
-    record Joining(String region, @Nullable PeerId replaced) {}
+    record Joining(String region, @Nullable PeerId replaced, int forms) {}
 
     /** Who votes in the group of all nodes. */
     List<PeerId> voters() {

@@ -55,8 +55,13 @@ final class FormAgreement implements Planner {
 
     @Override
     public @Nullable Step next(ClusterState state) {
+        if (!state.regions().changing().isEmpty()) {
+            return null; // A member is out of the group for a moment.
+        }
+        // Who is silent may come back with another release.
         int known = state.members().stream()
-                .map(state.reports()::get)
+                .map(member ->
+                        state.silent().contains(member) ? null : state.reports().get(member))
                 .mapToInt(said -> said == null ? 0 : said.forms())
                 .min()
                 .orElse(0);

@@ -30,7 +30,9 @@ final class VotePlanner implements Planner {
         if (changing != null) {
             return new NodeStep.Return(changing, false);
         }
-        return state.joining().keySet().stream()
+        return state.joining().entrySet().stream()
+                .filter(wish -> wish.getValue().forms() >= state.forms()) // It may have asked just before an agreement.
+                .map(Map.Entry::getKey)
                 .filter(node -> !state.members().contains(node))
                 .findFirst()
                 .<Step>map(NodeStep.Add::new)

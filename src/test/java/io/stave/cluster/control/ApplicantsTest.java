@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 
 import io.stave.cluster.control.ClusterState.Joining;
+import io.stave.cluster.group.Forms;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
@@ -26,7 +27,7 @@ class ApplicantsTest {
     @Test
     void whoIsRemovedIsNotTakenInAgain() {
         Applicants applicants = new Applicants(node -> CompletableFuture.completedFuture(false), TIMER, () -> {});
-        CompletableFuture<Boolean> in = applicants.admit(node(2), new Joining("", null));
+        CompletableFuture<Boolean> in = applicants.admit(node(2), new Joining("", null, Forms.LATEST));
         assertEquals(1, applicants.wishes().size());
         applicants.giveUp(node(2));
         assertEquals(Map.of(), applicants.wishes());

@@ -27,6 +27,17 @@ class FormAgreementTest {
     }
 
     @Test
+    void nothingIsAgreedOnWhileAMemberIsAway() {
+        ClusterModel cluster = new ClusterModel(3);
+        cluster.forms = Forms.FIRST;
+        cluster.silent.add(ClusterModel.node(3));
+        assertNull(planner.next(cluster.state()), "it may be given its earlier release again");
+        cluster.silent.clear();
+        cluster.regions = cluster.regions.changing(ClusterModel.node(4).toString());
+        assertNull(planner.next(cluster.state()));
+    }
+
+    @Test
     void whoseReleaseIsOlderIsNotLetIn() {
         Forms forms = new Forms();
         forms.agreed(Forms.LATEST);

@@ -4,6 +4,7 @@ import com.alipay.sofa.jraft.entity.PeerId;
 import com.alipay.sofa.jraft.util.Endpoint;
 import com.google.protobuf.Struct;
 import io.stave.cluster.control.ClusterState.Joining;
+import io.stave.cluster.group.Forms;
 import io.stave.cluster.group.GroupContext;
 import io.stave.cluster.node.NodeFile;
 import io.stave.cluster.route.LocalShards;
@@ -330,6 +331,7 @@ final class SimulatedController implements Cluster {
 
     private CompletableFuture<Boolean> add(SimulatedNode joining, PeerId name) {
         if (home().applied.records.forms() > joining.forms) {
+            joining.forms = Forms.LATEST; // Its operator follows the advice.
             return node.failed("an older release cannot join");
         }
         PeerId before = all().stream()
@@ -356,11 +358,11 @@ final class SimulatedController implements Cluster {
         PeerId replaced = joining.replaced;
         return replaced != null && all().contains(replaced) && map().isDivided()
                 ? applicants
-                        .admit(name, new Joining(joining.region, null))
+                        .admit(name, new Joining(joining.region, null, joining.forms))
                         .thenCompose(in -> in
                                 ? leave(replaced).thenApply(begun -> true)
                                 : CompletableFuture.completedFuture(false))
-                : applicants.admit(name, new Joining(joining.region, replaced));
+                : applicants.admit(name, new Joining(joining.region, replaced, joining.forms));
     }
 
     /** Whether a node belongs to the cluster, as a leader says who has all that was decided. */

@@ -160,10 +160,10 @@ record SimulationSchedule(long seed, List<Event> events) {
             int count = 1 + random.nextInt(5);
             boolean hasRegions = random.nextInt(3) == 0;
             boolean hasZones = random.nextInt(4) == 0;
-            boolean isOld = random.nextInt(4) == 0;
+            int old = random.nextInt(4) == 0 ? 1 + Math.floorMod(seed, count) : 0; // An upgrade may have begun.
             for (int i = 0; i < count; i++) {
                 SimulatedNode node = newNode(hasRegions, hasZones);
-                node.forms = isOld ? Forms.FIRST : Forms.LATEST;
+                node.forms = i < old ? Forms.FIRST : Forms.LATEST;
             }
             simulation.found(nodes);
             simulation.after(500, this::write);
@@ -190,6 +190,13 @@ record SimulationSchedule(long seed, List<Event> events) {
             node.zone = hasZone ? "zone" + nodes.size() % 2 : "";
             node.weight = random.nextInt(5) == 0 ? 2 : 1;
             nodes.add(node);
+            return node;
+        }
+
+        /** It has the same release, which may be one that the cluster is about to leave behind. */
+        private SimulatedNode newNodeLike(SimulatedNode other) {
+            SimulatedNode node = newNode(!other.region.isEmpty(), !other.zone.isEmpty());
+            node.forms = other.forms;
             return node;
         }
 
@@ -263,7 +270,7 @@ record SimulationSchedule(long seed, List<Event> events) {
                 }
                 case ADD -> {
                     if (nodes.size() < 8) {
-                        newNode(!node.region.isEmpty(), !node.zone.isEmpty()).join(others(null), null);
+                        newNodeLike(node).join(others(null), null);
                     }
                 }
                 case REMOVE -> {
@@ -273,7 +280,7 @@ record SimulationSchedule(long seed, List<Event> events) {
                 }
                 case REPLACE -> {
                     if (nodes.size() < 8 && others(node).contains(node.name)) {
-                        newNode(!node.region.isEmpty(), !node.zone.isEmpty()).join(others(null), node.name);
+                        newNodeLike(node).join(others(null), node.name);
                     }
                 }
                 case DIVIDE -> divide(1 + event.who % 4);

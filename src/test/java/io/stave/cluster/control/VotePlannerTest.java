@@ -8,6 +8,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.alipay.sofa.jraft.entity.PeerId;
 import io.stave.cluster.control.ClusterState.Joining;
+import io.stave.cluster.group.Forms;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -18,7 +19,7 @@ import org.junit.jupiter.api.Test;
 /** Who is in the group of all nodes, and who votes there. */
 class VotePlannerTest {
 
-    private static final Joining ANYWHERE = new Joining("", null);
+    private static final Joining ANYWHERE = new Joining("", null, Forms.LATEST);
 
     private final VotePlanner planner = new VotePlanner();
 
@@ -40,6 +41,18 @@ class VotePlannerTest {
         assertTrue(cluster.state().isIn(node(2)));
     }
 
+    /** It was let ask while the last node of its release was still a member. */
+    @Test
+    void aNodeThatCannotReadTheLogIsNotAdded() {
+        ClusterModel cluster = new ClusterModel(3);
+        cluster.joining.put(node(4), new Joining("", null, Forms.FIRST));
+        settle(cluster);
+        assertEquals(List.of(), cluster.learners);
+        cluster.forms = Forms.FIRST;
+        settle(cluster);
+        assertEquals(List.of(node(4)), cluster.learners);
+    }
+
     /** Else three of four nodes would be needed, one of which is new, though two of three had been enough. */
     @Test
     void aNodeVotesWhenTheOneThatIsLostHasLeft() {
@@ -59,7 +72,7 @@ class VotePlannerTest {
     void whoIsReplacedLeavesFirstIfItIsLostAndElseLast() {
         for (boolean isLost : List.of(true, false)) {
             ClusterModel cluster = new ClusterModel(3);
-            cluster.joining.put(node(4), new Joining("", node(2)));
+            cluster.joining.put(node(4), new Joining("", node(2), Forms.LATEST));
             if (isLost) {
                 cluster.silent.add(node(2));
             }
@@ -78,7 +91,7 @@ class VotePlannerTest {
     @Test
     void whoIsReplacedStaysIfTheNewNodeFailsBeforeItHasTheData() {
         ClusterModel cluster = new ClusterModel(3);
-        cluster.joining.put(node(4), new Joining("", node(2)));
+        cluster.joining.put(node(4), new Joining("", node(2), Forms.LATEST));
         settle(cluster);
         cluster.silent.add(node(4));
         settle(cluster);
@@ -88,7 +101,7 @@ class VotePlannerTest {
     @Test
     void whoIsReplacedLeavesThoughItDoesNotVote() {
         ClusterModel cluster = inTwoRegions();
-        cluster.joining.put(node(5), new Joining("eu", node(4)));
+        cluster.joining.put(node(5), new Joining("eu", node(4), Forms.LATEST));
         cluster.places.put(node(5), "eu");
         cluster.ready.add(node(5));
         settle(cluster);
@@ -110,7 +123,7 @@ class VotePlannerTest {
     @Test
     void itIsNotedWhereANodeIsBeforeItComesIn() {
         ClusterModel cluster = inTwoRegions();
-        cluster.joining.put(node(5), new Joining("eu", null));
+        cluster.joining.put(node(5), new Joining("eu", null, Forms.LATEST));
         Step first = planner.next(cluster.state());
         assertTrue(
                 first instanceof NodeStep.Save noted
@@ -181,7 +194,8 @@ class VotePlannerTest {
                 }
                 case 2 ->
                     cluster.joining.put(
-                            node, new Joining("", random.nextBoolean() ? null : node(2 + random.nextInt(7))));
+                            node,
+                            new Joining("", random.nextBoolean() ? null : node(2 + random.nextInt(7)), Forms.LATEST));
                 case 3 -> cluster.joining.remove(node);
                 case 4 -> {
                     if (!cluster.silent.contains(node) && cluster.learners.contains(node)) {
