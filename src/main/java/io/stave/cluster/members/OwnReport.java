@@ -87,7 +87,6 @@ final class OwnReport {
     MemberState state(boolean votes) {
         Member member = supervisor.member();
         Verdict verdict = context.comparison().verdict(context.self());
-        String problem = supervisor.problem();
         String release = OwnReport.class.getPackage().getImplementationVersion();
         return new MemberState(
                 context.self().getEndpoint().toString(),
@@ -103,7 +102,7 @@ final class OwnReport {
                 context.space().isShort(),
                 verdict.data(),
                 verdict.time(),
-                problem.isEmpty() ? supervisor.damage() : problem,
+                supervisor.complaint(),
                 http,
                 redis,
                 release == null ? "" : release,

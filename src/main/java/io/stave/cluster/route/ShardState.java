@@ -85,9 +85,7 @@ public record ShardState(
     }
 
     private static String problem(LocalShard shard) {
-        // Damage too: else two damaged replicas each count on the other one, and both stop.
-        String trouble = shard.supervisor().problem();
-        String problem = trouble.isEmpty() ? shard.supervisor().damage() : trouble;
+        String problem = shard.supervisor().complaint();
         return problem.isEmpty() ? "" : GroupContext.title(shard.context().number()) + ": " + problem;
     }
 

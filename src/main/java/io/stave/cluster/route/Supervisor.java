@@ -161,6 +161,12 @@ public final class Supervisor implements AutoCloseable {
                 : damage;
     }
 
+    /** What the others are told. Damage too: else two damaged replicas each count on the other one, and both stop. */
+    public String complaint() {
+        String problem = problem();
+        return problem.isEmpty() ? damage() : problem;
+    }
+
     public StoreHealth health() {
         StoreHealth stores = member.health();
         String problem = problem();
