@@ -97,7 +97,7 @@ final class ClusterClients implements AutoCloseable {
      * @param release the class path that the nodes begin with: an earlier release runs no scripts, and shows no changes
      */
     ClusterClients(TestCluster cluster, String release, SplittableRandom random) {
-        this.scripts = release.endsWith(System.getProperty("java.class.path"));
+        this.scripts = !TestCluster.isOld(release);
         this.cluster = cluster;
         this.http = cluster.http();
         this.redis = cluster.redis();
@@ -221,13 +221,18 @@ final class ClusterClients implements AutoCloseable {
         return waitsForAll;
     }
 
+    /** From when a lifetime counts whose write was just answered: beside an earlier release, from the request. */
+    private long lifeBegins(long asked) {
+        return scripts ? Stalls.answered(asked) : asked;
+    }
+
     Errand expiring(int client) {
-        return new ExpiringKey.Writer(EXPIRING + client + "-", expired::add);
+        return new ExpiringKey.Writer(EXPIRING + client + "-", expired::add, this::lifeBegins);
     }
 
     Errand lock(int client, String name) {
         int which = client % LOCKS;
-        return new LockErrand("{lock-" + which + "}", locks.get(which), name, scripts);
+        return new LockErrand("{lock-" + which + "}", locks.get(which), name, scripts, this::lifeBegins);
     }
 
     Errand follower(int client) {

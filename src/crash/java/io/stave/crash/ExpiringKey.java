@@ -8,6 +8,7 @@ import java.util.Set;
 import java.util.SplittableRandom;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
+import java.util.function.LongUnaryOperator;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -86,6 +87,7 @@ final class ExpiringKey {
 
         private final String prefix;
         private final Consumer<String> expired;
+        private final LongUnaryOperator lifeBegins;
         private int count;
         private @Nullable ExpiringKey key;
 
@@ -94,8 +96,10 @@ final class ExpiringKey {
          *
          * @param prefix nobody else uses keys that begin like this
          * @param expired hears of each key that was found gone
+         * @param lifeBegins from when a lifetime counts, given when its write was asked for
          */
-        Writer(String prefix, Consumer<String> expired) {
+        Writer(String prefix, Consumer<String> expired, LongUnaryOperator lifeBegins) {
+            this.lifeBegins = lifeBegins;
             this.prefix = prefix;
             this.expired = expired;
         }
@@ -135,7 +139,7 @@ final class ExpiringKey {
                 millis = seconds * 1_000;
             }
             if (answer.isDone()) {
-                key = new ExpiringKey(name, Stalls.answered(start), TimeUnit.MILLISECONDS.toNanos(millis));
+                key = new ExpiringKey(name, lifeBegins.applyAsLong(start), TimeUnit.MILLISECONDS.toNanos(millis));
             }
             return !answer.isRefused();
         }

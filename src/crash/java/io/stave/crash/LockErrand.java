@@ -5,6 +5,7 @@ import io.stave.crash.ServerConnection.Request;
 import java.io.IOException;
 import java.util.SplittableRandom;
 import java.util.concurrent.TimeUnit;
+import java.util.function.LongUnaryOperator;
 import org.jspecify.annotations.Nullable;
 
 /** Takes a lock as the page about clusters shows it, works under it, extends and releases it, or lets it expire. */
@@ -29,6 +30,7 @@ final class LockErrand implements Errand {
     private final LockHistory history;
     private final String name;
     private final boolean scripts;
+    private final LongUnaryOperator lifeBegins;
     private int count;
     private @Nullable Held held;
 
@@ -38,8 +40,10 @@ final class LockErrand implements Errand {
      * @param key of the lock, with braces
      * @param name of the client
      * @param scripts whether the nodes run scripts
+     * @param lifeBegins from when a lifetime counts, given when its write was asked for
      */
-    LockErrand(String key, LockHistory history, String name, boolean scripts) {
+    LockErrand(String key, LockHistory history, String name, boolean scripts, LongUnaryOperator lifeBegins) {
+        this.lifeBegins = lifeBegins;
         this.scripts = scripts;
         this.key = key;
         this.history = history;
@@ -85,7 +89,7 @@ final class LockErrand implements Errand {
     }
 
     private void hold(String by, long version, long asked) {
-        long until = Stalls.answered(asked) + LIFE_NANOS;
+        long until = lifeBegins.applyAsLong(asked) + LIFE_NANOS;
         held = new Held(by, version, until);
         history.taken(by, asked, System.nanoTime(), until, version);
     }

@@ -348,6 +348,28 @@ enum Move {
     /** Each round has these, so that something goes on. */
     static final Set<Move> CURES = EnumSet.of(START, RESUME, HEAL_NETWORK, CLOCK_IS_RIGHT, DISK_IS_WELL);
 
+    /**
+     * What may happen during an upgrade. The first release does not survive wrong clocks, links that are cut one way,
+     * disks that forget, or a newcomer that fails, and would be all that a run finds.
+     */
+    static final Set<Move> DURING_UPGRADES = EnumSet.of(
+            KILL,
+            PAUSE,
+            ISOLATE,
+            SPLIT,
+            POWER_CUT,
+            POWER_CUT_OF_ALL,
+            SLOW_DISK,
+            RESTART,
+            ADD,
+            REMOVE,
+            DIVIDE,
+            MAKE_TOKEN,
+            DELETE_TOKEN,
+            SNAPSHOTS,
+            BACKUP,
+            LOSE_ANSWERS);
+
     /** How often it is drawn, beside the others; 0 for those with which a round ends. */
     final int weight;
 

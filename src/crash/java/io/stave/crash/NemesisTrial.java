@@ -23,7 +23,12 @@ public final class NemesisTrial {
     /** Then another one is founded: shards and upgrades cannot be undone. */
     private static final int ROUNDS_OF_A_CLUSTER = 8;
 
+    /** By then nearly all nodes are upgraded. */
+    private static final int ROUNDS_OF_AN_UPGRADE = 2;
+
     private final Map<String, String> settings;
+    private final String release;
+    private final boolean upgrades;
     private final Map<Deed, Integer> deeds = new EnumMap<>(Deed.class);
     private final long end;
 
@@ -37,6 +42,8 @@ public final class NemesisTrial {
 
     private NemesisTrial(String[] arguments) {
         this.settings = Trials.settings(arguments);
+        this.release = settings.getOrDefault("release", System.getProperty("java.class.path"));
+        this.upgrades = TestCluster.isOld(release);
         this.end = System.nanoTime() + TimeUnit.MINUTES.toNanos(Long.parseLong(settings.get("minutes")));
     }
 
@@ -57,12 +64,13 @@ public final class NemesisTrial {
     private int run() throws Exception {
         Path directory = Path.of(settings.get("directory"));
         SplittableRandom random = new SplittableRandom(Long.parseLong(settings.get("seed")));
-        String release = settings.getOrDefault("release", System.getProperty("java.class.path"));
         String given = settings.get("schedule");
         List<String> rules = Rules.options(Rules.CLUSTER, "fault", 1, directory);
         boolean survived;
         do {
-            schedule = given != null ? Schedule.parse(given) : Schedule.founding(random);
+            schedule = given != null
+                    ? Schedule.parse(given)
+                    : upgrades ? new Schedule(0, 0, List.of()) : Schedule.founding(random);
             Path place = directory.resolve("cluster-" + rounds);
             try (JudgedCluster judged =
                     new JudgedCluster(place, rules, release, schedule.clock(), schedule.drift(), random.split())) {
@@ -96,11 +104,12 @@ public final class NemesisTrial {
         // Shards stay, so nearly all rounds would have them.
         boolean mayDivide = clusters++ % 2 == 1;
         do {
-            schedule = schedule.withRound(random.split(), LENGTH, mayDivide);
+            schedule = schedule.withRound(random.split(), LENGTH, mayDivide, upgrades);
             if (!play(judged, schedule.lastRound())) {
                 return false;
             }
-        } while (schedule.rounds().size() < ROUNDS_OF_A_CLUSTER && System.nanoTime() < end);
+        } while (schedule.rounds().size() < (upgrades ? ROUNDS_OF_AN_UPGRADE : ROUNDS_OF_A_CLUSTER)
+                && System.nanoTime() < end);
         return true;
     }
 

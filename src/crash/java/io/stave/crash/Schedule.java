@@ -78,13 +78,18 @@ record Schedule(long clock, int drift, List<Entry> entries) {
      * them, kills would wipe out whatever the rare ones have built up.
      *
      * @param mayDivide whether the cluster may get shards
+     * @param upgrades whether nodes begin with an earlier release
      */
-    Schedule withRound(SplittableRandom random, int length, boolean mayDivide) {
+    Schedule withRound(SplittableRandom random, int length, boolean mayDivide, boolean upgrades) {
         List<Move> moves = new ArrayList<>();
         for (Move move : Move.values()) {
             if (Move.CURES.contains(move)) {
                 moves.addAll(Collections.nCopies(move.weight / 2, move));
-            } else if (random.nextBoolean() && (mayDivide || move != Move.DIVIDE)) {
+            } else if (upgrades && move == Move.RESTART) {
+                moves.addAll(Collections.nCopies(move.weight, move));
+            } else if (random.nextBoolean()
+                    && (mayDivide || move != Move.DIVIDE)
+                    && (!upgrades || Move.DURING_UPGRADES.contains(move))) {
                 moves.addAll(Collections.nCopies(move.weight, move));
             }
         }
@@ -92,7 +97,8 @@ record Schedule(long clock, int drift, List<Entry> entries) {
         for (int i = 0; i < length; i++) {
             more.add(Entry.random(random, moves.get(random.nextInt(moves.size()))));
         }
-        more.add(Entry.random(random, Move.ENDINGS.get(random.nextInt(Move.ENDINGS.size()))));
+        Move ending = upgrades ? Move.GO_ON_WITHOUT : Move.ENDINGS.get(random.nextInt(Move.ENDINGS.size()));
+        more.add(Entry.random(random, ending));
         return new Schedule(clock, drift, more);
     }
 

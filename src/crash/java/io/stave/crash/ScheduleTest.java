@@ -26,7 +26,7 @@ class ScheduleTest {
     void whatIsPrintedIsReadAgain() {
         SplittableRandom random = new SplittableRandom(1);
         Schedule schedule =
-                Schedule.founding(random).withRound(random, 30, true).withRound(random, 30, true);
+                Schedule.founding(random).withRound(random, 30, true, false).withRound(random, 30, true, false);
         assertEquals(schedule, Schedule.foundIn("before\n" + NemesisTrial.FOUND + schedule + "\nafter"));
         assertEquals(
                 List.of(31, 31),

@@ -277,8 +277,8 @@ final class TestCluster implements AutoCloseable {
 
     /** Has a node run from now on, and clients speak to it. */
     void add(int node) {
-        if (members.stream().noneMatch(this::isOld)) {
-            nodes.get(node).classPath = nodes.get(members.first()).classPath; // An earlier release may not join now.
+        if (!members.contains(node)) {
+            upgrade(node); // An earlier release may be too late to join by the time that it asks.
         }
         members.add(node);
         clients.nodes(members);
@@ -344,9 +344,14 @@ final class TestCluster implements AutoCloseable {
         }
     }
 
-    /** Whether a node runs an earlier release. The class with a seeded bug only stands before the tested one. */
+    /** Whether a node runs an earlier release. */
     boolean isOld(int which) {
-        return !nodes.get(which).classPath.endsWith(System.getProperty("java.class.path"));
+        return isOld(nodes.get(which).classPath);
+    }
+
+    /** Whether a class path has an earlier release. The class with a seeded bug only stands before the tested one. */
+    static boolean isOld(String classPath) {
+        return !classPath.endsWith(System.getProperty("java.class.path"));
     }
 
     /** Starts a node that does not run, if it can be. */
