@@ -59,7 +59,7 @@ public record HandOff(Command write, long taken, long since, long known, boolean
      * {@return the same with {@link #NO_VERSION}} What came at the very time of {@link #since} counts as unknown then.
      */
     public HandOff byTimesAlone() {
-        return new HandOff(write, taken, since - 1, NO_VERSION).at(taken, sure);
+        return new HandOff(write, taken, since - 1, NO_VERSION);
     }
 
     /**
@@ -68,10 +68,8 @@ public record HandOff(Command write, long taken, long since, long known, boolean
      * @param isSure whether that time can be compared with those of the log
      */
     public HandOff at(long time, boolean isSure) {
-        // Times alone cannot say that they are unsure, but the oldest one gives way to all that the node did not know.
-        return known == NO_VERSION
-                ? new HandOff(write, isSure ? time : since, since, known)
-                : new HandOff(write, time, since, known, isSure);
+        // Without a version it was taken while the log kept up with the time of day, and never stood still.
+        return new HandOff(write, time, since, known, isSure || known == NO_VERSION);
     }
 
     /** {@return whether a transaction is one write that depends on nothing, and can be done later} */

@@ -265,17 +265,22 @@ class HandOffTest {
     }
 
     @Test
-    void timesAloneGiveWayWhereAVersionWould() {
-        at(5, put("known"));
-        at(10, new Put(OTHER, new byte[1]));
+    void aWriteWithoutAVersionGivesWayToALockOfTheLastMomentThatItsNodeKnew() {
+        at(10, put("known"));
         HandOff late = replica.handOff(put("late"), START + 30).byTimesAlone();
-        assertEquals(HandOff.NO_VERSION, late.known());
-        assertTrue(at(10, late.at(START + 30, false)).done(), "nothing has come that its node did not know of");
         at(10, put("lock", Value.NEVER, Condition.PRESENT));
         refused(Refusal.CONDITIONAL, at(40, late));
-        at(41, put("next"));
-        refused(Refusal.OLDER, at(60, late.at(START + 50, false)));
-        assertTrue(at(61, late.at(START + 50, true)).done());
+    }
+
+    /** Each upgrade is a restart, after which a node is unsure of all that it has kept. */
+    @Test
+    void aWriteWithoutAVersionKeepsItsTime() {
+        at(10, put("known"));
+        HandOff older = replica.handOff(put("older"), START + 20).byTimesAlone();
+        HandOff newer = replica.handOff(put("newer"), START + 30).byTimesAlone().at(START + 30, false);
+        assertEquals(newer, newer.at(START + 30, true), "its form has no place for a doubt");
+        assertTrue(at(40, newer).done());
+        refused(Refusal.OLDER, at(41, older));
     }
 
     /** Another shard has it, whose log may say that it is earlier. */

@@ -1,8 +1,8 @@
 package io.stave.cluster.group;
 
-import io.stave.replica.Replica;
 import com.alipay.sofa.jraft.entity.PeerId;
 import io.stave.cluster.machine.Space;
+import io.stave.replica.Replica;
 import java.nio.file.Path;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.AtomicReference;
@@ -61,8 +61,8 @@ public record GroupContext(
     }
 
     /**
-     * Has the log keep up with the time of day, if it must; returns whether it must. Nodes of the first release take one
-     * for the other: what expires in a log that is behind would be gone when one of them leads.
+     * Has the log keep up with the time of day, if it must; returns whether it must. Nodes of the first release take
+     * one for the other: what expires in a log that is behind would be gone when one of them leads.
      */
     public boolean keepUpWithTimeOfDay(Replica replica) {
         // A log that says it is behind has seen the last upgrade, which this node may have missed.

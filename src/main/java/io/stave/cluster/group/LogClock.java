@@ -23,6 +23,8 @@ public final class LogClock {
 
     static final long WAIT_MILLIS = SLACK_MILLIS / 2;
 
+    private static final long UNKNOWN = Long.MIN_VALUE / 2;
+
     /** A write that is not acknowledged yet, and the time at which it was appended. */
     static final class Stamp {
         private final long time;
@@ -58,6 +60,12 @@ public final class LogClock {
      */
     private long sure;
 
+    /** The same for the time of day, if the log has to {@link #reach} that and another node leads. */
+    private long timeOfDay = UNKNOWN;
+
+    /** Where a leader has had to go on to, though a write may wait. */
+    private long reached;
+
     private boolean leads;
 
     /** In the order in which they were appended; empty while another node leads. */
@@ -70,7 +78,7 @@ public final class LogClock {
      */
     LogClock(LongSupplier nanos) {
         this.nanos = nanos;
-        this.offset = Long.MIN_VALUE / 2;
+        this.offset = UNKNOWN;
         this.sure = offset;
     }
 
@@ -80,11 +88,12 @@ public final class LogClock {
 
     /** The time now. */
     public synchronized long millis() {
-        long now = monotonic() + offset;
+        long now = monotonic() + Math.max(offset, timeOfDay);
         Stamp oldest = underWay.peek();
         if (oldest != null && now > oldest.time + WAIT_MILLIS) {
-            offset -= now - oldest.time - WAIT_MILLIS;
-            return oldest.time + WAIT_MILLIS;
+            long stopped = Math.min(now, Math.max(oldest.time + WAIT_MILLIS, reached));
+            offset -= now - stopped;
+            return stopped;
         }
         return now;
     }
@@ -96,7 +105,7 @@ public final class LogClock {
 
     /** The same for a read that asks nobody, and so must not go by an estimate that may be ahead of the leader. */
     public synchronized long surelyReached() {
-        return leads ? ofEntry() : monotonic() + sure - SLACK_MILLIS;
+        return leads ? ofEntry() : monotonic() + Math.max(sure, timeOfDay) - SLACK_MILLIS;
     }
 
     /** An entry with this time was applied: it cannot be earlier, and was not much later when that was acknowledged. */
@@ -113,14 +122,22 @@ public final class LogClock {
         if (!leads) {
             offset = millis - monotonic();
             sure = offset;
+            timeOfDay = UNKNOWN;
         }
     }
 
-    /** Goes on to where entries have this time, unless it is later already. */
+    /**
+     * Goes on to where entries have this time, unless it is later already. Only a leader keeps it: a node that reaches
+     * nobody has its own clock alone, which may be wrong.
+     */
     synchronized void reach(long ofEntry) {
         long least = ofEntry + SLACK_MILLIS - monotonic();
-        offset = Math.max(offset, least);
-        sure = Math.max(sure, least);
+        if (leads) {
+            offset = Math.max(offset, least);
+            reached = Math.max(reached, ofEntry + SLACK_MILLIS);
+        } else {
+            timeOfDay = least;
+        }
     }
 
     /**
@@ -129,12 +146,14 @@ public final class LogClock {
      */
     synchronized void lead(long ofEntry) {
         offset = Math.max(sure, ofEntry + 2 + SLACK_MILLIS - monotonic());
+        timeOfDay = UNKNOWN;
         leads = true;
     }
 
     /** It does not any more. */
     synchronized void follow() {
         leads = false;
+        reached = 0;
         sure = offset;
         underWay.clear();
     }

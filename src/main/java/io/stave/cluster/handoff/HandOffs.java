@@ -1,9 +1,9 @@
 package io.stave.cluster.handoff;
 
-import io.stave.cluster.group.Forms;
 import com.alipay.sofa.jraft.entity.PeerId;
 import com.alipay.sofa.jraft.util.Endpoint;
 import io.stave.cluster.group.Contact;
+import io.stave.cluster.group.Forms;
 import io.stave.cluster.group.NodeContext;
 import io.stave.cluster.node.HandOffStore;
 import io.stave.cluster.node.HandOffStore.Item;

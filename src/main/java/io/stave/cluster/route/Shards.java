@@ -29,6 +29,9 @@ import org.jspecify.annotations.Nullable;
  */
 public final class Shards implements ShardSource, AutoCloseable {
 
+    /** A node counts as answering for three seconds, and its answer may have taken one more. */
+    private static final long OLDEST_REPORT_MILLIS = 4_000;
+
     private final Endpoint self;
     private final Network network;
     private final Runnable check;
@@ -168,12 +171,13 @@ public final class Shards implements ShardSource, AutoCloseable {
         NodeContext node = home.context().node();
         said.values().stream()
                 .flatMap(List::stream)
-                .filter(replica -> replica.leads() && (replica.logTime() != 0 || node.clock().isKnown()))
+                .filter(replica -> replica.leads()
+                        && (replica.logTime() != 0 || node.clock().isKnown()))
                 .filter(leader -> !hasGivenSlots(leader))
                 .forEach(leader -> logs.heard(
                         leader.number(),
-                        // The first release does not say it, for there it is the time of day.
-                        leader.logTime() != 0 ? leader.logTime() : node.clock().millis(),
+                        // The first release does not say it, for there it is the time of day of the report.
+                        leader.logTime() != 0 ? leader.logTime() : node.clock().millis() - OLDEST_REPORT_MILLIS,
                         node.epoch().get(),
                         leader.applied(),
                         node.handOffs().contact(leader.number()).isInDoubt()));

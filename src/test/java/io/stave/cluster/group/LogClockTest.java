@@ -33,6 +33,27 @@ class LogClockTest {
         assertNull(clock.begin());
     }
 
+    /** The node was alone for a while, and went by its own clock. */
+    @Test
+    void aTimeOfDayThatWasWrongIsNotTakenIntoTheLead() {
+        clock.applied(1_000);
+        clock.reach(3_600_000);
+        assertEquals(3_600_000, clock.surelyReached());
+        clock.lead(1_000);
+        clock.reach(2_000);
+        assertEquals(2_000, begin().ofEntry());
+    }
+
+    /** Else a write that a node took alone meanwhile would look newer than the next one. */
+    @Test
+    void aLogThatKeepsUpWithTheTimeOfDayDoesNotStopForAWrite() {
+        clock.lead(1_000);
+        Stamp unused = begin();
+        now += 2_000;
+        clock.reach(3_002);
+        assertEquals(3_002, begin().ofEntry());
+    }
+
     @Test
     void timeGoesOnByTheMonotonicClock() {
         clock.lead(1_000);

@@ -1,9 +1,8 @@
 package io.stave.cluster.group;
 
-import static org.junit.jupiter.api.Assertions.assertTrue;
-import java.util.List;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNull;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.alipay.sofa.jraft.entity.Task;
 import io.stave.replica.Due;
@@ -15,6 +14,7 @@ import io.stave.service.Times;
 import io.stave.service.Transaction;
 import io.stave.service.Value;
 import java.nio.ByteBuffer;
+import java.util.List;
 import org.junit.jupiter.api.Test;
 
 /** A key follows the time of day, whatever comes between its write and the entry that remembers it. */

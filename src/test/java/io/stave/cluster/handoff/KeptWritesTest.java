@@ -1,7 +1,5 @@
 package io.stave.cluster.handoff;
 
-import io.stave.service.HandOff;
-import io.stave.cluster.group.Forms;
 import static java.nio.charset.StandardCharsets.US_ASCII;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNull;
@@ -16,6 +14,7 @@ import com.alipay.sofa.jraft.util.Endpoint;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.BytesValue;
 import com.google.protobuf.Message;
+import io.stave.cluster.group.Forms;
 import io.stave.cluster.group.GroupContext;
 import io.stave.cluster.group.NodeContext;
 import io.stave.cluster.group.SimulatedMember;
@@ -33,6 +32,7 @@ import io.stave.replica.form.TransactionForm;
 import io.stave.service.Command;
 import io.stave.service.Command.Delete;
 import io.stave.service.Command.Put;
+import io.stave.service.HandOff;
 import io.stave.service.Key;
 import io.stave.service.KeyValueService.Consistency;
 import io.stave.service.Namespace;
@@ -102,7 +102,8 @@ class KeptWritesTest {
                 () -> {});
         ShardSource shards = fake(
                 ShardSource.class, (proxy, method, given) -> method.getName().equals("map") ? ShardMap.WHOLE : shard);
-        Others others = fake(Others.class, (proxy, method, given) -> method.getName().equals("answering") ? List.of() : null);
+        Others others =
+                fake(Others.class, (proxy, method, given) -> method.getName().equals("answering") ? List.of() : null);
         handOffs = new HandOffs(SELF, node, shards, others, new Router(shards), () -> true);
 
         write(put("old"));

@@ -41,8 +41,7 @@ class PassingOnTest {
                 connection.startHandshake();
                 link.ready().get();
                 CompletableFuture<Throwable> failure = new CompletableFuture<>();
-                between.passOn(
-                        at.toString(), Struct.getDefaultInstance(), 0, (answer, why) -> failure.complete(why));
+                between.passOn(at.toString(), Struct.getDefaultInstance(), 0, (answer, why) -> failure.complete(why));
                 assertInstanceOf(UndoneException.class, failure.getNow(null));
             }
         }
