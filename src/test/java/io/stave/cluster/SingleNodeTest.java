@@ -10,6 +10,7 @@ import com.alipay.sofa.jraft.entity.PeerId;
 import com.alipay.sofa.jraft.util.Endpoint;
 import com.google.protobuf.Struct;
 import io.stave.cluster.control.Recovery;
+import io.stave.cluster.group.ClusterClock;
 import io.stave.cluster.group.Comparison.Result;
 import io.stave.cluster.group.GroupContext;
 import io.stave.cluster.route.ShardState;
@@ -68,20 +69,38 @@ class SingleNodeTest extends TestNodes {
         assertTrue(put() > 1L << 40);
     }
 
-    private static List<ShardState> led(long logTime) {
+    private static List<ShardState> led(int shard, long logTime) {
         PeerId leader = new PeerId("127.0.0.2", 1);
         return List.of(new ShardState(
-                9, leader, true, 1, List.of(), List.of(), new LogId(), logTime, 0, 0, 0, "", false, new Result(0, "")));
+                shard,
+                leader,
+                true,
+                1,
+                List.of(),
+                List.of(),
+                new LogId(),
+                logTime,
+                0,
+                0,
+                0,
+                "",
+                false,
+                new Result(0, "")));
     }
 
-    /** Or a write that this node has taken alone would count as older than all others, and be refused. */
+    /** Or a write that this node has taken alone would wait until another node leads. */
     @Test
-    void aLeaderOfTheFirstReleaseDoesNotSayWhatTimeItIs() {
+    void aLeaderThatDoesNotSayWhatTimeItIsHadTheTimeOfDayWhenItAnswered() {
         Endpoint node = new Endpoint("127.0.0.2", 1);
-        nodes.get(0).shards().replicas(Map.of(node, led(0)));
-        assertEquals(0, nodes.get(0).shards().logTime(9));
-        nodes.get(0).shards().replicas(Map.of(node, led(5_000)));
-        assertEquals(5_000 - Link.LEEWAY_MILLIS, nodes.get(0).shards().logTime(9));
+        Shards shards = nodes.get(0).shards();
+        ClusterClock clock = shards.home().context().node().clock();
+        until(clock::isKnown);
+        long before = clock.millis();
+        shards.replicas(Map.of(node, led(8, 0)));
+        assertTrue(shards.logTime(8) > before - 10_000);
+        assertTrue(shards.logTime(8) < clock.millis() - 3_000, "a lock may have been taken since its last answer");
+        shards.replicas(Map.of(node, led(9, 5_000)));
+        assertEquals(5_000 - Link.LEEWAY_MILLIS, shards.logTime(9));
     }
 
     /** Or a write that this node takes alone would overwrite what the new shard has under lower versions. */
