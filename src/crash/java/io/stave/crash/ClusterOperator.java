@@ -7,6 +7,7 @@ import io.stave.service.MemberState;
 import io.stave.service.ServiceException;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.SplittableRandom;
 import java.util.concurrent.Callable;
@@ -26,6 +27,7 @@ final class ClusterOperator {
 
     private final TestCluster cluster;
     private volatile CompletableFuture<?> begun = CompletableFuture.completedFuture(null);
+    private volatile String awaited = "";
 
     ClusterOperator(TestCluster cluster) {
         this.cluster = cluster;
@@ -65,6 +67,20 @@ final class ClusterOperator {
     /** Waits until that is so. */
     void finish() {
         begun.join();
+    }
+
+    /** What is waited for and how the cluster is, for whoever has to find out why it has stalled. */
+    String sees() {
+        List<String> lines = new ArrayList<>();
+        lines.add(begun.isDone() ? "the operator is idle" : "the operator waits for " + awaited);
+        cluster.members().forEach(node -> lines.add("node " + node + (cluster.isReady(node) ? "" : " not") + " ready"));
+        try (ClusterClient client = cluster.client(TestCluster.NOBODY)) {
+            client.members().forEach(member -> lines.add(member.toString()));
+            client.shards().forEach(shard -> lines.add(shard.toString()));
+        } catch (IOException | ServiceException e) {
+            lines.add("the cluster does not say how it is: " + e.getMessage());
+        }
+        return String.join("\n", lines) + "\n";
     }
 
     /** The first node that is no member, or {@link TestCluster#NOBODY}. */
@@ -269,6 +285,7 @@ final class ClusterOperator {
     private void await(String what, Callable<Boolean> condition) throws InterruptedException {
         long start = System.nanoTime();
         String why = "";
+        awaited = what;
         while (true) {
             try {
                 if (condition.call()) {
@@ -282,7 +299,7 @@ final class ClusterOperator {
                 throw new AssertionError(what, e);
             }
             if (cluster.isOverdue(start)) {
-                throw new AssertionError("in vain waited for " + what + why + "\n" + cluster.output());
+                throw new AssertionError("in vain waited for " + what + why + "\n" + sees() + cluster.output());
             }
             TimeUnit.MILLISECONDS.sleep(100);
         }

@@ -186,7 +186,7 @@ final class TestCluster implements AutoCloseable {
         long deadline = System.nanoTime() + PATIENCE.toNanos();
         while (!condition.getAsBoolean()) {
             if (System.nanoTime() > deadline) {
-                throw new AssertionError("it does not come about\n" + output());
+                throw new AssertionError("it does not come about\n" + operator.sees() + output());
             }
             TimeUnit.MILLISECONDS.sleep(50);
         }

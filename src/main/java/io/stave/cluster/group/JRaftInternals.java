@@ -9,9 +9,8 @@ import com.alipay.sofa.jraft.option.BootstrapOptions;
 import com.alipay.sofa.jraft.rpc.RpcRequests.RequestVoteRequest;
 import com.alipay.sofa.jraft.rpc.RpcResponseClosure;
 import com.alipay.sofa.jraft.rpc.RpcResponseClosureAdapter;
-import com.alipay.sofa.jraft.storage.LogManager;
 import com.google.protobuf.Message;
-import java.lang.reflect.Field;
+import io.stave.cluster.wire.EngineLog;
 import java.util.Set;
 
 /**
@@ -106,19 +105,9 @@ final class JRaftInternals {
         node.shutdown();
         node.join();
         if (done) {
-            logOf(node).join();
+            EngineLog.of(node).join();
         }
         return done;
-    }
-
-    private static LogManager logOf(NodeImpl node) {
-        try {
-            Field field = NodeImpl.class.getDeclaredField("logManager");
-            field.setAccessible(true);
-            return (LogManager) field.get(node);
-        } catch (ReflectiveOperationException e) {
-            throw new LinkageError("the Raft engine is of another version", e);
-        }
     }
 
     /** Changes after how long without a leader a running node stands for election. */

@@ -70,7 +70,10 @@ public final class Listener implements RpcServer {
     /** Has the requests of the Raft engine answered, for all groups on this node. */
     public void serveEngine() {
         RaftRpcServerFactory.addRaftRequestProcessors(this, network.workers(), network.workers(), Runnable::run);
-        registerProcessor(new VoteRequests(network.workers())); // in the place of the engine's own
+        // In the place of the engine's own.
+        registerProcessor(new VoteRequests(network.workers()));
+        registerProcessor(new AppendRequests(network.workers()));
+        registerProcessor(new SnapshotRequests(network.workers()));
     }
 
     @Override
