@@ -21,6 +21,7 @@ import io.stave.service.KeyValueService.Consistency;
 import io.stave.service.Namespace;
 import io.stave.service.ServiceException;
 import io.stave.service.Transaction;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -139,7 +140,8 @@ class ClusterChangesTest extends TestNodes {
     }
 
     @Test
-    void cursorOfAServerHoldsWhenItHasBecomeACluster(@TempDir Path alone) throws Exception {
+    void cursorOfAServerHoldsWhenItHasBecomeACluster(@TempDir Path temporary) throws Exception {
+        Path alone = Files.createDirectory(temporary.resolve("data")); // A node writes a note beside it.
         String cursor;
         try (LocalStore server = LocalStore.open(alone.resolve("store"), Durability.SYNC, Map.of())) {
             write(server, new Put(key("before"), new byte[1]));

@@ -58,7 +58,8 @@ public final class RaftLog implements LogStorage {
 
     /**
      * What a leader tells followers of an unreadable entry whose term is not known. No entry has this term, so they
-     * refuse, and the leader goes back by one entry. It would take 0 for a log that was cut, and throw.
+     * refuse unless they have cut that entry, and the leader goes back by one. It would take 0 for a log that was cut,
+     * and throw.
      */
     private static final long UNKNOWN_TERM = -1;
 

@@ -29,8 +29,11 @@ final class AppendRequests extends AppendEntriesRequestProcessor {
 
     /** What was cut is committed, so each leader has the same. The engine still judges the term, and all the rest. */
     private static AppendEntriesRequest withoutCutEntries(AppendEntriesRequest request, NodeImpl node) {
-        LogManager log = EngineLog.of(node);
         long previous = request.getPrevLogIndex();
+        if (previous == 0 && request.getEntriesCount() == 0) {
+            return request; // A heartbeat while a snapshot is sent, which must not depend on a log that may be damaged.
+        }
+        LogManager log = EngineLog.of(node);
         long first = log.getFirstLogIndex();
         if (previous >= first || log.getTerm(previous) != 0) {
             return request;

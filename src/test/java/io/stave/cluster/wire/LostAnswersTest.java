@@ -92,7 +92,7 @@ class LostAnswersTest {
         @Override
         public void onApply(Iterator entries) {
             for (; entries.hasNext(); entries.next()) {
-                applied.add(UTF_8.decode(entries.getData()).toString());
+                applied.add(UTF_8.decode(entries.getData().duplicate()).toString());
             }
         }
 
