@@ -58,9 +58,10 @@
     <!-- Tests of what only the profile "bench" compiles. -->
     <stave.test.excluded>io/stave/compare/**</stave.test.excluded>
 
-    <!-- What is tried with the keydir of Chronicle Maps; the proof tries more. -->
+    <!-- What is tried with the keydir of Chronicle Maps; the profiles "long" and "proof" try all. -->
     <stave.chronicle.skip>false</stave.chronicle.skip>
     <stave.chronicle.tests>KeydirContractTest,KeydirSwitchTest</stave.chronicle.tests>
+    <stave.chronicle.all>ChronicleKeydirTest,OffHeapMapTest,KeydirContractTest,KeydirFileTest,KeydirSwitchTest,TwinsTest,KeydirCrashStatesTest</stave.chronicle.all>
 
     <!-- Tests and benchmarks. JUnit stays at 5: jqwik does not know 6. jqwik stays at 1.9: later ones changed terms. -->
     <assertj.version>3.27.7</assertj.version>
@@ -96,7 +97,7 @@
     <stave.test.seconds>3600</stave.test.seconds>
     <!-- Most tests end before optimized code pays. Empty for the proof, and for the newest JDK. -->
     <stave.test.jit>-XX:TieredStopAtLevel=1 -XX:+UseSerialGC</stave.test.jit>
-    <!-- Left to the proof: what takes long and has no smaller form. -->
+    <!-- Left to the profiles "long" and "proof": what takes long and has no smaller form. -->
     <excludedGroups>long</excludedGroups>
     <!-- How many random lives of a whole store each property tries. -->
     <jqwik.tries.default>5</jqwik.tries.default>
@@ -1221,6 +1222,8 @@
                   <goal>test</goal>
                 </goals>
                 <configuration>
+                  <!-- It leaves a jar among the temporary files. -->
+                  <argLine>${stave.test.jit} "-Djava.io.tmpdir=${project.build.directory}"</argLine>
                   <reuseForks>false</reuseForks>
                   <includes combine.self="override">
                     <include>**/*LincheckTest.java</include>
@@ -1464,6 +1467,19 @@
       </build>
     </profile>
     <profile>
+      <!-- mvn verify -Dlong: each test there is, with the samples of a build. -->
+      <id>long</id>
+      <activation>
+        <property>
+          <name>long</name>
+        </property>
+      </activation>
+      <properties>
+        <excludedGroups/>
+        <stave.chronicle.tests>${stave.chronicle.all}</stave.chronicle.tests>
+      </properties>
+    </profile>
+    <profile>
       <!-- mvn verify -Dproof=quick, or whole: the tests of large spaces alone, with much more of each than a build tries. -->
       <id>proof</id>
       <activation>
@@ -1474,7 +1490,7 @@
       <properties>
         <groups>proof | long</groups>
         <excludedGroups/>
-        <stave.chronicle.tests>ChronicleKeydirTest,OffHeapMapTest,KeydirContractTest,KeydirFileTest,KeydirSwitchTest,TwinsTest,KeydirCrashStatesTest</stave.chronicle.tests>
+        <stave.chronicle.tests>${stave.chronicle.all}</stave.chronicle.tests>
         <stave.test.jit/>
         <!-- What the build has checked already. -->
         <spotless.check.skip>true</spotless.check.skip>
