@@ -4,9 +4,9 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * How much the tests of large spaces try: a sample in every build, a fair share with {@code -Dproof=quick}, as much as
- * a day allows with {@code -Dproof=whole}. Tests that ask here carry the tag {@code proof}, and the two longer forms
- * run nothing else.
+ * How much the tests of large spaces try: a sample in every build, a fair share with {@code -Dproof=quick}, and far
+ * more with {@code -Dproof=whole}. Tests that ask here carry the tag {@code proof}, and the two longer forms run
+ * nothing else.
  */
 public final class Proof {
 

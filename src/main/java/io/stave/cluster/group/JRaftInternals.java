@@ -14,8 +14,8 @@ import io.stave.cluster.wire.EngineLog;
 import java.util.Set;
 
 /**
- * All that leans on how the Raft engine works inside, beyond what it promises. {@code JRaftInternalsTest} fails where a
- * new version of it works otherwise.
+ * What a group needs of how the Raft engine works inside, beyond what it promises. {@code JRaftInternalsTest} fails
+ * where a new version of it works otherwise. {@link EngineLog} and the request processors beside it lean on that too.
  */
 final class JRaftInternals {
 
