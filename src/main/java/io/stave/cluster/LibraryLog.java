@@ -1,6 +1,7 @@
 package io.stave.cluster;
 
 import io.stave.cluster.members.Members;
+import io.stave.cluster.wire.RepeatedWarnings;
 import java.lang.System.Logger;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
@@ -67,6 +68,7 @@ public final class LibraryLog implements SLF4JServiceProvider {
         private static final long serialVersionUID = 1;
 
         private final transient Logger log;
+        private final transient RepeatedWarnings repeated = new RepeatedWarnings(System::nanoTime);
         private final boolean isEngine;
 
         Bridge(String name) {
@@ -115,10 +117,11 @@ public final class LibraryLog implements SLF4JServiceProvider {
             if (isEngine && EXPECTED.matcher(message).matches()) {
                 return;
             }
-            log.log(
-                    level == Level.ERROR ? Logger.Level.ERROR : Logger.Level.WARNING,
-                    MessageFormatter.basicArrayFormat(message, arguments),
-                    failure);
+            String formatted = MessageFormatter.basicArrayFormat(message, arguments);
+            String text = repeated.filter(formatted, formatted);
+            if (text != null) {
+                log.log(level == Level.ERROR ? Logger.Level.ERROR : Logger.Level.WARNING, text, failure);
+            }
         }
     }
 }

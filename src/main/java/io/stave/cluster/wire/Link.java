@@ -14,14 +14,13 @@ import io.netty.handler.ssl.SslHandshakeCompletionEvent;
 import io.netty.util.Timeout;
 import io.netty.util.Timer;
 import java.io.IOException;
-import java.lang.System.Logger;
-import java.lang.System.Logger.Level;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentMap;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
@@ -33,8 +32,6 @@ import org.jspecify.annotations.Nullable;
  * The messages of the engine need no such time, for it knows by itself which are out of date.
  */
 public final class Link extends SimpleChannelInboundHandler<ByteBuf> {
-
-    private static final Logger LOG = System.getLogger("io.stave");
 
     /** By so much longer than asked for a key lives, counted from when its write was sent to the leader. */
     public static final long LEEWAY_MILLIS = 180;
@@ -85,6 +82,7 @@ public final class Link extends SimpleChannelInboundHandler<ByteBuf> {
     private final Timer timer;
     private final Consumer<Endpoint> up;
     private final Consumer<Link> down;
+    private final BiConsumer<String, String> warn;
     private final CompletableFuture<Channel> ready = new CompletableFuture<>();
     private final ConcurrentMap<Integer, Call> calls = new ConcurrentHashMap<>();
     private final AtomicInteger numbers = new AtomicInteger();
@@ -99,7 +97,8 @@ public final class Link extends SimpleChannelInboundHandler<ByteBuf> {
 
     private volatile boolean isGivenUp;
 
-    Link(Endpoint to, Timer timer, Consumer<Endpoint> up, Consumer<Link> down) {
+    Link(Endpoint to, Timer timer, Consumer<Endpoint> up, Consumer<Link> down, BiConsumer<String, String> warn) {
+        this.warn = warn;
         this.to = to;
         this.timer = timer;
         this.up = up;
@@ -236,7 +235,7 @@ public final class Link extends SimpleChannelInboundHandler<ByteBuf> {
                 }
             } else {
                 String why = Objects.requireNonNullElse(handshake.cause().getMessage(), "it was closed");
-                LOG.log(Level.WARNING, "no connection to " + to + ": " + why);
+                warn.accept("to " + to, "no connection to " + to + ": " + why);
                 fail(handshake.cause());
             }
         }

@@ -24,8 +24,8 @@ import io.netty.channel.SimpleChannelInboundHandler;
 import io.netty.handler.ssl.SslHandler;
 import io.netty.handler.ssl.SslHandshakeCompletionEvent;
 import java.io.IOException;
-import java.lang.System.Logger;
-import java.lang.System.Logger.Level;
+import java.net.InetSocketAddress;
+import java.net.SocketAddress;
 import java.security.cert.CertificateParsingException;
 import java.security.cert.X509Certificate;
 import java.util.Collection;
@@ -43,8 +43,6 @@ import org.jspecify.annotations.Nullable;
 
 /** Serves what other nodes ask of this one. */
 public final class Listener implements RpcServer {
-
-    private static final Logger LOG = System.getLogger("io.stave");
 
     /** So many bytes of requests of a node may be under way; then nothing more is read from it until half are done. */
     private static final long MOST_UNDER_WAY = Network.MOST_QUEUED;
@@ -283,9 +281,10 @@ public final class Listener implements RpcServer {
 
         @Override
         public void exceptionCaught(ChannelHandlerContext context, Throwable cause) {
-            LOG.log(
-                    Level.WARNING,
-                    "closing a connection from " + context.channel().remoteAddress() + ": " + cause.getMessage());
+            SocketAddress from = context.channel().remoteAddress();
+            // Each attempt comes from another port.
+            String host = from instanceof InetSocketAddress address ? address.getHostString() : "";
+            network.warn("from " + host, "closing a connection from " + from + ": " + cause.getMessage());
             var unused = context.close();
         }
 

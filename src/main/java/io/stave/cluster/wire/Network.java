@@ -32,6 +32,8 @@ import io.netty.util.concurrent.DefaultThreadFactory;
 import io.netty.util.concurrent.GlobalEventExecutor;
 import io.stave.cluster.node.PeerMemory;
 import java.io.IOException;
+import java.lang.System.Logger;
+import java.lang.System.Logger.Level;
 import java.net.InetSocketAddress;
 import java.net.UnknownHostException;
 import java.util.List;
@@ -56,6 +58,12 @@ import org.jspecify.annotations.Nullable;
  * that this one asks of it ({@link Link}), and one from each ({@link Listener}).
  */
 public final class Network implements AutoCloseable {
+
+    static {
+        AddressCache.shorten();
+    }
+
+    private static final Logger LOG = System.getLogger("io.stave");
 
     private static final int IO_THREADS = 2;
     private static final int WORKERS = 4;
@@ -117,6 +125,8 @@ public final class Network implements AutoCloseable {
 
     private final List<Consumer<Endpoint>> listeners = new CopyOnWriteArrayList<>();
 
+    private final RepeatedWarnings warnings = new RepeatedWarnings(System::nanoTime);
+
     /** For a node. */
     public Network(Identity identity) throws SSLException {
         this(identity.forServer(), identity.forClient());
@@ -154,6 +164,14 @@ public final class Network implements AutoCloseable {
         return new DefaultThreadFactory(name, true);
     }
 
+    /** Logs a warning about a connection, unless there was a recent one with the same subject. */
+    void warn(String subject, String message) {
+        String text = warnings.filter(subject, message);
+        if (text != null) {
+            LOG.log(Level.WARNING, text);
+        }
+    }
+
     /** For what may wait for a disk or a lock. */
     public ExecutorService workers() {
         return workers;
@@ -184,7 +202,7 @@ public final class Network implements AutoCloseable {
         if (known != null) {
             return known;
         }
-        Link link = new Link(to, timer, this::isUp, this::isDown);
+        Link link = new Link(to, timer, this::isUp, this::isDown, this::warn);
         if (loops.isShuttingDown()) {
             link.fail(new IOException("this node is being closed"));
             return link;
