@@ -113,7 +113,7 @@ class LateAnswerTest {
                 assertEquals(leading.version.get(), told, "the version that the lock has now");
                 Transaction renewal = leading.asked.take();
                 assertEquals(List.of(new SetExpiry(LOCK, lifetime, SetExpiry.When.ALWAYS)), renewal.commands());
-                Requirement unchanged = renewal.requirements().get(0);
+                Requirement unchanged = renewal.requirements().get(1);
                 assertEquals(LOCK, unchanged.key());
                 assertEquals(1, unchanged.condition().number());
             } finally {

@@ -1,6 +1,7 @@
 package io.stave.cluster.group;
 
 import com.alipay.sofa.jraft.Node;
+import com.alipay.sofa.jraft.Status;
 import com.alipay.sofa.jraft.entity.Task;
 import io.stave.cluster.group.LogClock.Stamp;
 import io.stave.replica.Due;
@@ -17,6 +18,8 @@ import org.jspecify.annotations.Nullable;
 
 /** Appends transactions to the log of a group that this node leads, with the time at which they take effect. */
 final class Appender {
+
+    private static final int CONFIRM_ATTEMPTS = 3;
 
     private final GroupContext context;
     private final Replica replica;
@@ -99,14 +102,23 @@ final class Appender {
         if (answer == null || answer.refusal() != null || !context.clock().isLate(stamp)) {
             return CompletableFuture.completedFuture(answer);
         }
-        return readIndex.reached().handle((reached, failure) -> {
+        return confirmLead(CONFIRM_ATTEMPTS).handle((reached, failure) -> {
             if (failure != null || !raft.isLeader() || !context.clock().isUnderWay(stamp)) {
                 return Answer.refused(Proposal.unknown("another node leads by now"));
             }
             return replica.slots().has(transaction)
                     ? answer
-                    : Answer.refused(Proposal.unknown("another shard has these keys by now"));
+                    : Answer.refused(Proposal.mayHaveExpired("another shard has these keys by now"));
         });
+    }
+
+    /** One round of heartbeats fails if followers pause for half a second, which does not end the lead. */
+    private CompletableFuture<Status> confirmLead(int attempts) {
+        return readIndex
+                .reached()
+                .exceptionallyCompose(failure -> attempts > 1 && raft.isLeader()
+                        ? confirmLead(attempts - 1)
+                        : CompletableFuture.failedFuture(failure));
     }
 
     /** Has the log remember which keys expire at a time of day. If that fails, they expire by the log's own time. */

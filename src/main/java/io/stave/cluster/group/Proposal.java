@@ -57,4 +57,9 @@ public final class Proposal implements Closure {
                 Reason.OUTCOME_UNKNOWN,
                 "the leader was lost during this write, which may have taken effect or not: " + why);
     }
+
+    /** For a write that was applied, but whose TTL cannot be guaranteed from now on: a lock must not be relied on. */
+    public static ServiceException mayHaveExpired(String why) {
+        return new ServiceException(Reason.OUTCOME_UNKNOWN, "written, but the key may have expired already: " + why);
+    }
 }

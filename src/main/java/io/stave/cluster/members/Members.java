@@ -47,6 +47,7 @@ public final class Members implements AutoCloseable {
     public static final String MEMBERS = "members";
 
     private static final int SECONDS_BETWEEN_FIGURES = 10;
+    private static final long PAUSED_NANOS = TimeUnit.SECONDS.toNanos(2);
     private static final long ASKER_NANOS = TimeUnit.SECONDS.toNanos(10);
 
     private final GroupContext context;
@@ -74,6 +75,7 @@ public final class Members implements AutoCloseable {
     // For the thread.
     private List<String> logged = List.of();
     private int looks;
+    private long checked = System.nanoTime();
 
     /**
      * Creates it.
@@ -260,6 +262,11 @@ public final class Members implements AutoCloseable {
         if (!names.equals(logged)) {
             logged = names;
             LOG.log(Level.INFO, "the members of the cluster are " + String.join(", ", names));
+        }
+        long before = checked;
+        checked = System.nanoTime();
+        if (checked - before > PAUSED_NANOS) {
+            return; // This node was paused, not its peers. Disconnecting would discard replies that have arrived.
         }
         peers.forEach((peer, known) -> {
             if (known.isMissed != known.isMissing()) {

@@ -20,8 +20,10 @@ import io.stave.service.Transaction;
 import io.stave.service.Transaction.Outcome;
 import java.io.DataInputStream;
 import java.io.IOException;
+import java.util.List;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.BiFunction;
 import java.util.function.Supplier;
@@ -50,6 +52,9 @@ public final class LeaderClient {
 
     /** So soon such a write has to be with the leader, or nobody takes it: clocks agree to less than the other time. */
     private static final int ON_ITS_WAY_MILLIS = 2_000;
+
+    /** How long a renewal waits for a leader: enough for a planned handover. */
+    private static final int RENEWAL_MILLIS = 2_000;
 
     private static final int CLOCKS_DIFFER_MILLIS = 500;
 
@@ -314,31 +319,46 @@ public final class LeaderClient {
     private CompletableFuture<@Nullable Answer> forward(
             Endpoint leader, byte[] entry, Transaction transaction, long millis) {
         ByteString request = UnsafeByteOperations.unsafeWrap(entry);
+        long sent = machine.nanos();
         return client.ask(leader, ShardClient.WRITE, request, millis, !transaction.hasTimes())
                 .thenApply(LeaderClient::decode)
                 .exceptionallyCompose(failure -> {
                     ByteString late = ShardClient.late(failure);
                     return late == null
                             ? CompletableFuture.failedFuture(failure)
-                            : renew(transaction, decode(late), millis);
+                            : renew(transaction, decode(late), sent);
                 });
     }
 
-    /** Makes up for the part of a lifetime that was over before the answer was here. */
-    private CompletableFuture<@Nullable Answer> renew(Transaction transaction, @Nullable Answer late, long millis) {
+    /** Restarts the TTLs of a write that was sent at a time of {@link Machine#nanos}, and whose reply was delayed. */
+    private CompletableFuture<@Nullable Answer> renew(Transaction transaction, @Nullable Answer late, long sent) {
         Outcome outcome = late == null ? null : late.outcome();
         Renewal renewal = outcome == null ? null : Renewal.of(transaction, outcome);
         if (renewal == null) {
             return CompletableFuture.completedFuture(late);
         }
-        return sendToLeader(TransactionForm.encode(renewal.transaction()), renewal.transaction(), millis)
-                .thenApply(answer -> {
-                    Outcome renewed = answer == null || answer.outcome() == null ? null : answer.outcome();
-                    Outcome whole = renewed == null ? null : renewal.outcome(renewed);
-                    return whole != null
-                            ? Answer.of(whole)
-                            : Answer.refused(Proposal.unknown("its answer came late, and the key may have expired"));
-                });
+        return renew(renewal, sent).handle((whole, failure) -> whole != null
+                ? Answer.of(whole)
+                : Answer.refused(Proposal.mayHaveExpired("its reply was delayed")));
+    }
+
+    /** Completes with null, or fails, if a key may have expired. */
+    private CompletableFuture<@Nullable Outcome> renew(Renewal renewal, long sent) {
+        if (renewal.isEmpty()) {
+            return CompletableFuture.completedFuture(renewal.outcome(List.of()));
+        }
+        Transaction restart = renewal.transaction();
+        CompletableFuture<Answer> answered = untilLed(
+                Deadline.in(RENEWAL_MILLIS, machine),
+                () -> sendToLeader(TransactionForm.encode(restart), restart, PATIENCE_MILLIS));
+        return answered.<@Nullable Outcome>thenCompose(answer -> {
+            Outcome renewed = answer.get();
+            if (renewed.applied()) {
+                return CompletableFuture.completedFuture(renewal.outcome(renewed.results()));
+            }
+            Renewal rest = renewal.withoutSuperseded(renewed, TimeUnit.NANOSECONDS.toMillis(machine.nanos() - sent));
+            return rest == null ? CompletableFuture.completedFuture(null) : renew(rest, sent);
+        });
     }
 
     private static @Nullable Answer decode(ByteString reply) {

@@ -16,25 +16,30 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Gives keys their whole lifetimes again, for the answer to their write came so late that part of them was over:
- * whoever is told that he has a lock for a second has it for a second.
+ * Restarts the TTLs of a write whose reply was delayed, so that a client that is told it has a lock for one second has
+ * it for one second. A key that another write has superseded needs no renewal.
  */
 final class Renewal {
 
+    /** Each key has to be present, and then unchanged: the requirement that fails tells the two cases apart. */
+    private static final int REQUIREMENTS_PER_KEY = 2;
+
+    /** The leader's clock may run faster than this node's by one part in this many. */
+    private static final int CLOCK_DRIFT = 1_000;
+
+    private final Transaction written;
     private final Outcome late;
 
-    /** The places of the commands whose keys live again. */
+    /** The indexes of the commands whose keys are renewed. */
     private final List<Integer> places;
 
-    private final Transaction transaction;
-
-    private Renewal(Outcome late, List<Integer> places, Transaction transaction) {
+    private Renewal(Transaction written, Outcome late, List<Integer> places) {
+        this.written = written;
         this.late = late;
         this.places = places;
-        this.transaction = transaction;
     }
 
-    /** {@return what the outcome of a transaction needs; null if it has given no key a lifetime} */
+    /** {@return the renewal that a delayed outcome needs; null if the transaction has set no TTL} */
     static @Nullable Renewal of(Transaction transaction, Outcome late) {
         Map<Key, Integer> last = new LinkedHashMap<>();
         for (int i = 0; late.applied() && i < late.results().size(); i++) {
@@ -44,18 +49,7 @@ final class Renewal {
                 last.put(command.key(), i);
             }
         }
-        if (last.isEmpty()) {
-            return null;
-        }
-        List<Command> commands = new ArrayList<>();
-        List<Requirement> unchanged = new ArrayList<>();
-        last.forEach((key, place) -> {
-            long lifetime = expiry(transaction.commands().get(place));
-            commands.add(new SetExpiry(key, lifetime, SetExpiry.When.ALWAYS));
-            unchanged.add(new Requirement(
-                    key, Condition.version(late.results().get(place).version())));
-        });
-        return new Renewal(late, List.copyOf(last.values()), new Transaction(commands, unchanged, true, null));
+        return last.isEmpty() ? null : new Renewal(transaction, late, List.copyOf(last.values()));
     }
 
     private static long expiry(Command command) {
@@ -65,17 +59,59 @@ final class Renewal {
         return command instanceof SetExpiry change ? change.expiry() : 0;
     }
 
-    /** What does it, unless somebody has changed one of the keys since. */
+    /** Renews all keys, or none if one has changed. */
     Transaction transaction() {
-        return transaction;
+        List<Command> commands = new ArrayList<>();
+        List<Requirement> unchanged = new ArrayList<>();
+        for (int place : places) {
+            Command command = written.commands().get(place);
+            commands.add(new SetExpiry(command.key(), expiry(command), SetExpiry.When.ALWAYS));
+            unchanged.add(new Requirement(command.key(), Condition.PRESENT));
+            unchanged.add(new Requirement(
+                    command.key(), Condition.version(late.results().get(place).version())));
+        }
+        return new Transaction(commands, unchanged, true, null);
     }
 
-    /** {@return the late outcome, with the versions that the keys have now; null if they were not renewed} */
+    /**
+     * Drops the key on which the renewal has failed, if the write can be acknowledged without it: either its TTL cannot
+     * have run out yet, so that another write has changed it, or it was put unconditionally and has a newer value.
+     *
+     * @param elapsedMillis since the write was sent
+     * @return null if the key may have expired, so that a lock may have another holder
+     */
     @Nullable
-    Outcome outcome(Outcome renewed) {
-        if (!renewed.applied()) {
+    Renewal withoutSuperseded(Outcome failed, long elapsedMillis) {
+        int index = failed.failed() / REQUIREMENTS_PER_KEY;
+        if (failed.failed() < 0 || index >= places.size()) {
             return null;
         }
+        Command command = written.commands().get(places.get(index));
+        boolean isPresent = failed.failed() % REQUIREMENTS_PER_KEY != 0;
+        boolean isUnconditional = command instanceof Put
+                && written.requirements().isEmpty()
+                && written.commands().stream().allMatch(Renewal::isBlindPut);
+        boolean mayHaveExpired =
+                elapsedMillis + elapsedMillis / CLOCK_DRIFT + 1 >= Command.KEEP_EXPIRY - expiry(command);
+        if (mayHaveExpired && !(isPresent && isUnconditional)) {
+            return null;
+        }
+        List<Integer> rest = new ArrayList<>(places);
+        rest.remove(index);
+        return new Renewal(written, late, rest);
+    }
+
+    private static boolean isBlindPut(Command command) {
+        return command instanceof Put put && !put.isConditional() && !put.previous();
+    }
+
+    /** Whether no key is left to renew. */
+    boolean isEmpty() {
+        return places.isEmpty();
+    }
+
+    /** {@return the delayed outcome with the new versions, given the results of {@link #transaction}} */
+    Outcome outcome(List<Result> renewed) {
         List<Result> results = new ArrayList<>(late.results());
         for (int i = 0; i < places.size(); i++) {
             int place = places.get(i);
@@ -86,7 +122,7 @@ final class Renewal {
                             before.status(),
                             before.value(),
                             before.number(),
-                            renewed.results().get(i).version()));
+                            renewed.get(i).version()));
         }
         return new Outcome(true, late.failed(), results);
     }

@@ -68,22 +68,55 @@ class RenewalTest {
         assertTrue(renewal.transaction().allOrNothing());
         List<Requirement> unchanged = renewal.transaction().requirements();
         assertEquals(
-                List.of(key(1), key(3)),
+                List.of(key(1), key(1), key(3), key(3)),
                 unchanged.stream().map(Requirement::key).toList());
         assertEquals(
-                List.of(3L, 4L),
+                List.of(Condition.PRESENT.number(), 3L, Condition.PRESENT.number(), 4L),
                 unchanged.stream().map(one -> one.condition().number()).toList());
 
         Outcome renewed = new Outcome(
                 true, -1, List.of(Result.received(Status.DONE, null, 0, 8), Result.received(Status.DONE, null, 0, 9)));
-        Outcome whole = renewal.outcome(renewed);
-        assertNotNull(whole);
+        Outcome whole = renewal.outcome(renewed.results());
         assertEquals(
                 List.of(1L, 2L, 8L, 9L),
                 whole.results().stream().map(Result::version).toList());
         assertEquals(
                 List.of(101L, 102L, 103L, 104L),
                 whole.results().stream().map(Result::number).toList());
-        assertNull(renewal.outcome(new Outcome(false, 0, List.of())), "nobody knows who has the key");
+    }
+
+    private static Outcome absent(int key) {
+        return new Outcome(false, 2 * key, List.of());
+    }
+
+    private static Outcome changed(int key) {
+        return new Outcome(false, 2 * key + 1, List.of());
+    }
+
+    @Test
+    void supersededKeyIsSkippedAndTheOthersAreRenewed() {
+        Renewal both = Renewal.of(of(put(1, MINUTE), put(2, MINUTE)), done(2));
+        Renewal second = both.withoutSuperseded(changed(0), 300);
+        assertEquals(
+                List.of(new SetExpiry(key(2), MINUTE, SetExpiry.When.ALWAYS)),
+                second.transaction().commands());
+        Outcome whole = second.outcome(List.of(Result.received(Status.DONE, null, 0, 9)));
+        assertEquals(List.of(1L, 9L), whole.results().stream().map(Result::version).toList());
+        assertTrue(second.withoutSuperseded(absent(0), 300).isEmpty(), "it was deleted");
+    }
+
+    @Test
+    void lockThatMayHaveExpiredIsNotAcknowledged() {
+        Renewal lock = Renewal.of(of(new Put(key(1), new byte[1], null, SECOND, Condition.ABSENT, false)), done(1));
+        assertTrue(lock.withoutSuperseded(changed(0), 900).isEmpty());
+        assertNull(lock.withoutSuperseded(changed(0), 1_000));
+        assertNull(lock.withoutSuperseded(absent(0), 1_000));
+    }
+
+    @Test
+    void overwrittenPlainPutIsAcknowledgedAfterItsTtl() {
+        Renewal plain = Renewal.of(of(put(1, SECOND)), done(1));
+        assertTrue(plain.withoutSuperseded(changed(0), 5_000).isEmpty());
+        assertNull(plain.withoutSuperseded(absent(0), 5_000));
     }
 }

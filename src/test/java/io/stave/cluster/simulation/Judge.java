@@ -185,10 +185,19 @@ final class Judge {
             states.forEach((from, value) -> {
                 if (value != null && value.version() == version) {
                     Long next = states.higherKey(from);
+                    if (next != null && isBlindPut(request) && group.log.committed(next) <= request.ended) {
+                        return; // It was overwritten before it was acknowledged, and is no lock.
+                    }
                     checkLifetime(request, value, group, from, next == null ? group.log.last() + 1 : next, until);
                 }
             });
         }
+    }
+
+    private static boolean isBlindPut(Request request) {
+        return request.transaction.requirements().isEmpty()
+                && request.transaction.commands().stream()
+                        .allMatch(command -> command instanceof Put && !command.isConditional());
     }
 
     private static void checkLifetime(Request request, Value value, Group group, long from, long end, long until) {
