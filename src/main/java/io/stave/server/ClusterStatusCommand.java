@@ -67,6 +67,9 @@ public final class ClusterStatusCommand extends NodeCommand {
         members.stream()
                 .filter(member -> !member.problem().isEmpty())
                 .forEach(member -> print("", member.node() + ": " + member.problem()));
+        members.stream()
+                .filter(member -> !member.warning().isEmpty())
+                .forEach(member -> print("", member.node() + ": " + member.warning()));
         showHandOffs(members);
         List<MemberState> voters = members.stream().filter(MemberState::votes).toList();
         long up = voters.stream().filter(MemberState::answers).count();

@@ -26,6 +26,7 @@ package io.stave.service;
  * @param refusedHandOffs how many it keeps that were not applied
  * @param region where it is; empty if nobody has said
  * @param votes whether it is one of those whose majority decides; if not, it only has the data
+ * @param warning what slows it down without stopping it, such as a slow link; empty if nothing does
  */
 public record MemberState(
         String node,
@@ -50,7 +51,8 @@ public record MemberState(
         int handOffs,
         int refusedHandOffs,
         String region,
-        boolean votes) {
+        boolean votes,
+        String warning) {
 
     /** What the last comparison of all replicas has said. */
     public enum Data {

@@ -96,6 +96,7 @@ class LateAnswerTest {
                         new LeaderClient(new ShardClient(client::call, GroupContext.HOME), node, () -> leader, null);
                 long begun = System.nanoTime();
                 client.link(line.near()).ready().get();
+                client.dataLink(line.near()).ready().get();
                 // The client may believe the clock of the other end to be behind by as much.
                 long connecting = System.nanoTime() - begun;
 

@@ -10,6 +10,8 @@ import java.net.ServerSocket;
 import java.net.Socket;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.LockSupport;
 
 /** A line to a node that can fail for a while: what was sent meanwhile comes later, as TCP has it. */
 final class TestLine implements AutoCloseable {
@@ -17,6 +19,7 @@ final class TestLine implements AutoCloseable {
     private final ServerSocket server = new ServerSocket(0, 50, InetAddress.getLoopbackAddress());
     private final List<Socket> sockets = new CopyOnWriteArrayList<>();
     private boolean fails;
+    private volatile int bytesPerSecond;
 
     TestLine(Endpoint to) throws IOException {
         start(() -> {
@@ -50,10 +53,14 @@ final class TestLine implements AutoCloseable {
     private void copy(Socket from, Socket to) throws IOException {
         try (InputStream in = from.getInputStream();
                 OutputStream out = to.getOutputStream()) {
-            byte[] bytes = new byte[1 << 16];
+            byte[] bytes = new byte[1 << 13];
             for (int length = in.read(bytes); length >= 0; length = in.read(bytes)) {
                 awaitRepair();
                 out.write(bytes, 0, length);
+                int rate = bytesPerSecond;
+                if (rate > 0) {
+                    LockSupport.parkNanos(TimeUnit.SECONDS.toNanos(length) / rate);
+                }
             }
             awaitRepair();
         }
@@ -72,6 +79,11 @@ final class TestLine implements AutoCloseable {
     /** Where to connect to. */
     Endpoint near() {
         return new Endpoint("127.0.0.1", server.getLocalPort());
+    }
+
+    /** Limits each direction of each connection. */
+    void throttle(int rate) {
+        bytesPerSecond = rate;
     }
 
     synchronized void fail(boolean now) {

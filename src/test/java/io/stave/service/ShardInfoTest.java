@@ -33,7 +33,8 @@ class ShardInfoTest {
                 0,
                 0,
                 "",
-                !node.startsWith("far"));
+                !node.startsWith("far"),
+                "");
     }
 
     private static int spare(List<ShardInfo> shards, String... down) {

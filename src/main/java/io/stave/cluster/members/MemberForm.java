@@ -35,7 +35,8 @@ final class MemberForm {
                 "handOffs", state.handOffs(),
                 "refusedHandOffs", state.refusedHandOffs(),
                 "region", state.region(),
-                "votes", state.votes());
+                "votes", state.votes(),
+                "warning", state.warning());
     }
 
     static MemberState decode(Struct fields) {
@@ -62,7 +63,8 @@ final class MemberForm {
                 (int) Fields.number(fields, "handOffs"),
                 (int) Fields.number(fields, "refusedHandOffs"),
                 Fields.text(fields, "region"),
-                !fields.containsFields("votes") || Fields.isTrue(fields, "votes"));
+                !fields.containsFields("votes") || Fields.isTrue(fields, "votes"),
+                Fields.text(fields, "warning"));
     }
 
     private static Data data(String name) {

@@ -80,6 +80,7 @@ final class MemberList {
                 said.handOffs(),
                 said.refusedHandOffs(),
                 said.region(),
-                votes.test(member));
+                votes.test(member),
+                answers ? said.warning() : "");
     }
 }

@@ -91,7 +91,7 @@ public final class Members implements AutoCloseable {
         this.control = control;
         this.supervisor = shards.home().supervisor();
         this.groups = new OwnGroups(shards);
-        this.report = new OwnReport(shards, membership);
+        this.report = new OwnReport(shards, membership, network);
         this.list = new MemberList(context, this::votes);
         this.network = network;
         this.memory = new PeerMemory(context.root(), self.toString(), run, this::logs);

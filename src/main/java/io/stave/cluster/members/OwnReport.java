@@ -10,6 +10,7 @@ import io.stave.cluster.route.LocalShard;
 import io.stave.cluster.route.Shards;
 import io.stave.cluster.route.Supervisor;
 import io.stave.cluster.wire.Fields;
+import io.stave.cluster.wire.Network;
 import io.stave.service.MemberState;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -21,6 +22,7 @@ final class OwnReport {
     private final Shards shards;
     private final Supervisor supervisor;
     private final Membership membership;
+    private final Network network;
 
     private volatile String http = "";
     private volatile String redis = "";
@@ -28,7 +30,8 @@ final class OwnReport {
     private volatile int weight = 1;
     private volatile long usedBytes;
 
-    OwnReport(Shards shards, Membership membership) {
+    OwnReport(Shards shards, Membership membership, Network network) {
+        this.network = network;
         this.context = shards.home().context();
         this.shards = shards;
         this.supervisor = shards.home().supervisor();
@@ -113,6 +116,7 @@ final class OwnReport {
                 context.node().handOffs().store().waitingCount(),
                 context.node().handOffs().store().refusedCount(),
                 context.node().region(),
-                votes);
+                votes,
+                network.slowLinks());
     }
 }

@@ -35,7 +35,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class LeaderClient {
 
-    /** Longer entries would hold up heartbeats. Values that are longer come in chunks. */
+    /** Longer entries would hold up other writes. Values that are longer come in chunks. */
     private static final int LONGEST_ENTRY = 4 << 20;
 
     /** So many bytes of transactions may wait here: as much as requests may have in memory. */
@@ -55,6 +55,8 @@ public final class LeaderClient {
 
     /** How long a renewal waits for a leader: enough for a planned handover. */
     private static final int RENEWAL_MILLIS = 2_000;
+
+    private static final int MAX_EXTENSIONS = 5;
 
     private static final int CLOCKS_DIFFER_MILLIS = 500;
 
@@ -306,13 +308,22 @@ public final class LeaderClient {
         CompletableFuture<@Nullable Answer> answer;
         try {
             answer = localService != null && localService.isAt(leader)
-                    ? localService.take(entry, transaction)
+                    ? withTimeout(localService.take(entry, transaction), millis, MAX_EXTENSIONS)
                     : forward(leader.getEndpoint(), entry, transaction, millis);
         } catch (OutOfMemoryError e) { // and it may be on its way
             answer = CompletableFuture.failedFuture(e);
         }
-        machine.limit(answer, millis, Answer.refused(Proposal.unknown("no answer in " + millis / 1_000 + " s")));
         return answer.exceptionally(LeaderClient::unknown);
+    }
+
+    /** Extends the timeout while entries are arriving at followers. Forwarded writes are timed by their connection. */
+    private CompletableFuture<@Nullable Answer> withTimeout(
+            CompletableFuture<@Nullable Answer> answer, long millis, int extensions) {
+        CompletableFuture<@Nullable Answer> limited = answer.copy();
+        machine.limit(limited, millis, Answer.refused(Proposal.unknown("no majority has confirmed it in time")));
+        return limited.thenCompose(known -> !answer.isDone() && extensions > 0 && client.isSending()
+                ? withTimeout(answer, millis, extensions - 1)
+                : limited);
     }
 
     /** Has another node append a transaction. */

@@ -152,7 +152,7 @@ public final class LocalShards implements AutoCloseable {
     private LocalShard open(GroupContext context) {
         return new LocalShard(
                 context,
-                new ShardClient(network::call, context.number()),
+                ShardClient.over(network, context.number()),
                 (group, log, listener, takesPart) -> Member.start(group, network, log, listener, takesPart),
                 check,
                 disconnect);

@@ -14,6 +14,7 @@ import io.stave.service.ServiceException;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -54,11 +55,28 @@ public final class ShardClient {
     }
 
     private final Caller network;
+    private final BooleanSupplier isSending;
     private final int group;
 
+    /** For a transport that does not report the progress of transfers. */
     public ShardClient(Caller network, int group) {
+        this(network, () -> false, group);
+    }
+
+    /** For a node. */
+    static ShardClient over(Network network, int group) {
+        return new ShardClient(network::call, network::isSending, group);
+    }
+
+    private ShardClient(Caller network, BooleanSupplier isSending, int group) {
+        this.isSending = isSending;
         this.network = network;
         this.group = group;
+    }
+
+    /** As {@link Network#isSending}. */
+    boolean isSending() {
+        return isSending.getAsBoolean();
     }
 
     int group() {

@@ -2,6 +2,7 @@ package io.stave.cluster.wire;
 
 import com.alipay.sofa.jraft.error.InvokeTimeoutException;
 import com.alipay.sofa.jraft.rpc.RpcRequests.ErrorResponse;
+import com.alipay.sofa.jraft.rpc.RpcRequests.PingRequest;
 import com.alipay.sofa.jraft.util.Endpoint;
 import com.google.protobuf.BytesValue;
 import com.google.protobuf.Message;
@@ -20,8 +21,6 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentMap;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
-import java.util.function.BiConsumer;
-import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -30,6 +29,8 @@ import org.jspecify.annotations.Nullable;
  * <p>While a network is down, TCP keeps requests, and brings them when it is back. So each says until when it may be
  * carried out, and who has asked hears that there is no answer when that time is over: nothing is done any more then.
  * The messages of the engine need no such time, for it knows by itself which are out of date.
+ *
+ * <p>A timeout counts from the last progress on the connection, so that large messages survive slow links.
  */
 public final class Link extends SimpleChannelInboundHandler<ByteBuf> {
 
@@ -39,6 +40,18 @@ public final class Link extends SimpleChannelInboundHandler<ByteBuf> {
     /** Is given an answer, or why there is none; on an event loop, which it must not hold up. */
     public interface Callback {
         void accept(@Nullable Message answer, @Nullable Throwable failure);
+    }
+
+    /** What a link reports to its network. */
+    interface Events {
+        void up(Link link);
+
+        void down(Link link);
+
+        void warn(String subject, String message);
+
+        /** The peer has confirmed a part of a large request. */
+        void sending();
     }
 
     private static final class Call {
@@ -78,11 +91,22 @@ public final class Link extends SimpleChannelInboundHandler<ByteBuf> {
      */
     private static final long LOST_NANOS = TimeUnit.SECONDS.toNanos(5);
 
+    /** Assumed for the deadline of a large request until a lower rate is measured, in bytes per second. */
+    private static final long ASSUMED_RATE = 500_000;
+
+    /** The longest that a call waits for transfers between other nodes, which may have nothing to do with it. */
+    static final long MAX_WAIT_NANOS = TimeUnit.MINUTES.toNanos(1);
+
+    private static final int TICK_MILLIS = 500;
+
+    private static final PingRequest PING = PingRequest.newBuilder().setSendTimestamp(0).build();
+
     private final Endpoint to;
+    private final Lane lane;
     private final Timer timer;
-    private final Consumer<Endpoint> up;
-    private final Consumer<Link> down;
-    private final BiConsumer<String, String> warn;
+    private final Events events;
+    private final Throughput sent = new Throughput();
+    private final Throughput received = new Throughput();
     private final CompletableFuture<Channel> ready = new CompletableFuture<>();
     private final ConcurrentMap<Integer, Call> calls = new ConcurrentHashMap<>();
     private final AtomicInteger numbers = new AtomicInteger();
@@ -97,12 +121,30 @@ public final class Link extends SimpleChannelInboundHandler<ByteBuf> {
 
     private volatile boolean isGivenUp;
 
-    Link(Endpoint to, Timer timer, Consumer<Endpoint> up, Consumer<Link> down, BiConsumer<String, String> warn) {
-        this.warn = warn;
+    /** When a part of a large message last arrived at either end. */
+    private volatile long progressed = System.nanoTime() - MAX_WAIT_NANOS;
+
+    /** When the peer last said that it waits for a transfer to another node. */
+    private volatile long waited = progressed;
+
+    /** Until then silence is expected of a peer whose release sends no progress notices. */
+    private volatile long largeRequestDue = progressed;
+
+    /** Consecutive ticks of silence. After a pause of this process, replies may be waiting to be read. */
+    private volatile int silentTicks;
+
+    /** Whether a frame has arrived since the last tick; for the event loop. */
+    private boolean hasRead;
+
+    Link(Endpoint to, Lane lane, Timer timer, Events events) {
         this.to = to;
+        this.lane = lane;
         this.timer = timer;
-        this.up = up;
-        this.down = down;
+        this.events = events;
+    }
+
+    Lane lane() {
+        return lane;
     }
 
     Endpoint to() {
@@ -121,7 +163,8 @@ public final class Link extends SimpleChannelInboundHandler<ByteBuf> {
     }
 
     private long silentNanos() {
-        return isOwed ? System.nanoTime() - owedSince : 0;
+        long now = System.nanoTime();
+        return isOwed ? Math.min(now - owedSince, now - largeRequestDue) : 0;
     }
 
     /** Whether the other node can be asked here. */
@@ -131,7 +174,27 @@ public final class Link extends SimpleChannelInboundHandler<ByteBuf> {
 
     /** Whether another connection may be better. */
     boolean isLost() {
-        return isUp() && silentNanos() > LOST_NANOS;
+        return isUp() && silentTicks > 1 && silentNanos() > LOST_NANOS;
+    }
+
+    /** As {@link Throughput#rate}. */
+    long sendRate() {
+        return sent.rate(System.nanoTime());
+    }
+
+    long receiveRate() {
+        return received.rate(System.nanoTime());
+    }
+
+    /** The time to allow for sending a request, in addition to its timeout. */
+    long transferNanos(Message request) {
+        int bytes = request.getSerializedSize();
+        if (bytes <= Lane.LARGE_BYTES) {
+            return 0;
+        }
+        long measured = sendRate();
+        long rate = measured == 0 ? ASSUMED_RATE : Math.min(ASSUMED_RATE, measured / 2 + 1);
+        return Math.min(MAX_WAIT_NANOS, TimeUnit.SECONDS.toNanos(bytes) / rate);
     }
 
     /** Whether the other node passes requests on, and takes those that were. */
@@ -176,10 +239,11 @@ public final class Link extends SimpleChannelInboundHandler<ByteBuf> {
         ByteBuf frame = new Frame(false, number, time, address, request).encode(channel.alloc(), known != null);
         Call call = new Call(callback, now, now + nanos);
         calls.put(number, call);
-        call.timeout = timer.newTimeout(
-                timeout -> end(number, null, new InvokeTimeoutException(to + " has not answered in " + millis + " ms")),
-                millis,
-                TimeUnit.MILLISECONDS);
+        call.timeout = timer.newTimeout(timeout -> expire(number, call, millis), millis, TimeUnit.MILLISECONDS);
+        long transfer = transferNanos(request);
+        if (transfer > 0 && lane == Lane.DATA) {
+            largeRequestDue = now + transfer;
+        }
         if (!isOwed) {
             owedSince = now;
             isOwed = true;
@@ -188,6 +252,43 @@ public final class Link extends SimpleChannelInboundHandler<ByteBuf> {
         if (!channel.isActive()) {
             // It may have been closed before this call was there to be told.
             endAll(new IOException("the connection to " + to + " was closed"));
+        }
+    }
+
+    private void expire(int number, Call call, long millis) {
+        long now = System.nanoTime();
+        long idle = now - call.sent < MAX_WAIT_NANOS ? Math.min(now - progressed, now - waited) : now - progressed;
+        long left = TimeUnit.MILLISECONDS.toNanos(millis) - idle;
+        if (left > 0 && lane == Lane.DATA && calls.containsKey(number)) {
+            call.timeout = timer.newTimeout(timeout -> expire(number, call, millis), left, TimeUnit.NANOSECONDS);
+        } else {
+            end(number, null, new InvokeTimeoutException(to + " has not answered in " + millis + " ms"));
+        }
+    }
+
+    /** The data lane has no heartbeats, so a ping tells a slow request from a dead connection. */
+    private void tick() {
+        silentTicks = silentNanos() > SILENT_NANOS ? silentTicks + 1 : 0;
+        if (lane == Lane.DATA && !hasRead) {
+            call("", PING, 0, TICK_MILLIS, (answer, failure) -> {});
+        }
+        hasRead = false;
+    }
+
+    private void receiving(long bytes, long nanos) {
+        isOwed = false;
+        progressed = System.nanoTime();
+        received.add(bytes, nanos, progressed);
+    }
+
+    private void noticed(Struct progress) {
+        long bytes = Fields.number(progress, Frame.PROGRESS_BYTES);
+        if (bytes == 0) {
+            waited = System.nanoTime();
+        } else {
+            progressed = System.nanoTime();
+            sent.add(bytes, Fields.number(progress, Frame.PROGRESS_NANOS), progressed);
+            events.sending();
         }
     }
 
@@ -201,6 +302,7 @@ public final class Link extends SimpleChannelInboundHandler<ByteBuf> {
     @Override
     protected void channelRead0(ChannelHandlerContext context, ByteBuf bytes) throws IOException {
         isOwed = false;
+        hasRead = true;
         RemoteClock known = clock;
         Frame frame = Frame.decode(bytes, known != null);
         if (!frame.answer()) {
@@ -213,7 +315,9 @@ public final class Link extends SimpleChannelInboundHandler<ByteBuf> {
             isLate = call != null && known.isLate(frame.time(), call.sent, now);
             known.heard(frame.time(), now);
         }
-        if (frame.message() instanceof ErrorResponse error && error.getErrorCode() == Frame.UNDONE) {
+        if (frame.message() instanceof Struct notice && notice.containsFields(Frame.PROGRESS_BYTES)) {
+            noticed(notice);
+        } else if (frame.message() instanceof ErrorResponse error && error.getErrorCode() == Frame.UNDONE) {
             end(frame.number(), null, new UndoneException(error.getErrorMsg()));
         } else if (isLate && frame.message() instanceof BytesValue late) {
             end(frame.number(), null, new LateException(late));
@@ -226,16 +330,19 @@ public final class Link extends SimpleChannelInboundHandler<ByteBuf> {
     public void userEventTriggered(ChannelHandlerContext context, Object event) {
         if (event instanceof SslHandshakeCompletionEvent handshake) {
             if (handshake.isSuccess()) {
-                Network.decodeFrames(context, Frame.MAX_ANSWER);
+                Network.decodeFrames(context, Frame.MAX_ANSWER, this::receiving);
                 clock = Network.isRouted(context) ? new RemoteClock(System.nanoTime()) : null;
                 if (ready.complete(context.channel())) {
-                    up.accept(to);
+                    var ticks = context.executor()
+                            .scheduleWithFixedDelay(this::tick, 0, TICK_MILLIS, TimeUnit.MILLISECONDS);
+                    var unused = context.channel().closeFuture().addListener(closed -> ticks.cancel(false));
+                    events.up(this);
                 } else {
                     var unused = context.close(); // It was given up meanwhile, and nobody would use it.
                 }
             } else {
                 String why = Objects.requireNonNullElse(handshake.cause().getMessage(), "it was closed");
-                warn.accept("to " + to, "no connection to " + to + ": " + why);
+                events.warn("to " + to, "no connection to " + to + ": " + why);
                 fail(handshake.cause());
             }
         }
@@ -262,7 +369,7 @@ public final class Link extends SimpleChannelInboundHandler<ByteBuf> {
 
     /** Ends all that waits; whoever asks next gets another connection. */
     void fail(Throwable cause) {
-        down.accept(this);
+        events.down(this);
         boolean unused = ready.completeExceptionally(cause);
         endAll(cause);
     }

@@ -9,6 +9,7 @@ import com.alipay.sofa.jraft.rpc.RpcProcessor;
 import com.alipay.sofa.jraft.rpc.RpcRequests.AppendEntriesRequest;
 import com.alipay.sofa.jraft.rpc.RpcRequests.ErrorResponse;
 import com.alipay.sofa.jraft.rpc.RpcRequests.InstallSnapshotRequest;
+import com.alipay.sofa.jraft.rpc.RpcRequests.PingRequest;
 import com.alipay.sofa.jraft.rpc.RpcRequests.RequestVoteRequest;
 import com.alipay.sofa.jraft.rpc.RpcRequests.TimeoutNowRequest;
 import com.alipay.sofa.jraft.rpc.RpcServer;
@@ -131,6 +132,8 @@ public final class Listener implements RpcServer {
         private Set<String> names = Set.of();
         private String checked = "";
         private long underWay;
+        private int lastNumber;
+        private long noticed = accepted;
         private @Nullable ExecutorService appending;
 
         @Override
@@ -145,7 +148,7 @@ public final class Listener implements RpcServer {
             if (event instanceof SslHandshakeCompletionEvent handshake && handshake.isSuccess()) {
                 names = names(context.pipeline().get(SslHandler.class));
                 isRouted = Network.isRouted(context);
-                Network.decodeFrames(context, names.isEmpty() ? Frame.MAX_STRANGER : Frame.MAX_REQUEST);
+                Network.decodeFrames(context, names.isEmpty() ? Frame.MAX_STRANGER : Frame.MAX_REQUEST, this::notice);
             }
             context.fireUserEventTriggered(event);
         }
@@ -155,8 +158,16 @@ public final class Listener implements RpcServer {
             int length = bytes.readableBytes();
             Frame frame = Frame.decode(bytes, isRouted);
             Message request = frame.message();
+            lastNumber = frame.number();
+            if (underWay > 0 && network.isSending() && System.nanoTime() - noticed > Inflow.REPORT_NANOS) {
+                notice(0, 0);
+            }
             // ShardService takes a BytesValue, Control a Struct, and JRaft its own messages.
             RpcProcessor<Object> processor = processors.get(request.getClass().getName());
+            if (request instanceof PingRequest && processor == null && !names.isEmpty()) {
+                refuse(context, frame.number()); // Any response shows that the connection works.
+                return;
+            }
             if (frame.answer() || processor == null) {
                 throw new IOException("no request, but a " + request.getClass().getSimpleName());
             }
@@ -197,6 +208,16 @@ public final class Listener implements RpcServer {
                     processor.handleRequest(waiting, request);
                 }
             });
+        }
+
+        /** Keeps the peer's calls from timing out, see {@link Frame#progress}. */
+        private void notice(long bytes, long nanos) {
+            Channel open = channel;
+            if (open != null && isRouted && !names.isEmpty()) {
+                noticed = System.nanoTime();
+                int unusedNumber = lastNumber ^ Integer.MIN_VALUE;
+                var unused = open.writeAndFlush(encode(unusedNumber, Frame.progress(bytes, nanos), open.alloc()));
+            }
         }
 
         /** Whether nobody waits any more for what has come. */

@@ -1,6 +1,7 @@
 package io.stave.cluster.wire;
 
 import com.alipay.sofa.jraft.entity.PeerId;
+import com.alipay.sofa.jraft.rpc.RpcRequests.AppendEntriesRequest;
 import com.alipay.sofa.jraft.util.Endpoint;
 import com.google.protobuf.Message;
 import io.netty.bootstrap.Bootstrap;
@@ -23,7 +24,6 @@ import io.netty.channel.nio.NioIoHandler;
 import io.netty.channel.socket.SocketChannel;
 import io.netty.channel.socket.nio.NioServerSocketChannel;
 import io.netty.channel.socket.nio.NioSocketChannel;
-import io.netty.handler.codec.LengthFieldBasedFrameDecoder;
 import io.netty.handler.flush.FlushConsolidationHandler;
 import io.netty.handler.ssl.SslContext;
 import io.netty.handler.ssl.SslHandler;
@@ -39,6 +39,7 @@ import java.net.UnknownHostException;
 import java.util.List;
 import java.util.Objects;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentMap;
 import java.util.concurrent.CopyOnWriteArrayList;
@@ -50,12 +51,13 @@ import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
+import java.util.stream.Stream;
 import javax.net.ssl.SSLException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The connections between a node and the others, encrypted, with certificates both ways: one to each other node for all
- * that this one asks of it ({@link Link}), and one from each ({@link Listener}).
+ * The connections between a node and the others, encrypted, with certificates both ways: a {@link Link} to each peer
+ * for each {@link Lane}, and those that the {@link Listener} accepts.
  */
 public final class Network implements AutoCloseable {
 
@@ -94,6 +96,12 @@ public final class Network implements AutoCloseable {
      */
     private static final ByteBufAllocator BUFFERS = new PooledByteBufAllocator(true);
 
+    /** A transfer counts as stalled after this time without progress. */
+    private static final long SENDING_NANOS = TimeUnit.SECONDS.toNanos(2);
+
+    /** Longer than an election timeout: a leader whose heartbeats arrive, but whose entries do not, has to step down. */
+    private static final long NO_HEARTBEATS_NANOS = TimeUnit.SECONDS.toNanos(2);
+
     private static final int MOST_FLUSHED_TOGETHER = 256;
 
     private volatile @Nullable SslContext asServer;
@@ -110,6 +118,16 @@ public final class Network implements AutoCloseable {
 
     private final ChannelGroup channels = new DefaultChannelGroup(GlobalEventExecutor.INSTANCE, true);
     private final ConcurrentMap<Endpoint, Link> links = new ConcurrentHashMap<>();
+
+    private final ConcurrentMap<Endpoint, Link> dataLinks = new ConcurrentHashMap<>();
+
+    /** When the data lane to a node was given up although its control lane worked. */
+    private final ConcurrentMap<Endpoint, Long> dataLost = new ConcurrentHashMap<>();
+
+    private final Link.Events events = new LinkEvents();
+
+    /** When a peer last confirmed a part of a large request. */
+    private volatile long sending = System.nanoTime() - SENDING_NANOS;
 
     /** The nodes whose connection has ended, or did not come up, until there is another one. */
     private final Set<Endpoint> isCut = ConcurrentHashMap.newKeySet();
@@ -138,8 +156,9 @@ public final class Network implements AutoCloseable {
         asServer = next.forServer();
         asClient = next.forClient();
         identity = next;
-        List<Link> former = List.copyOf(links.values());
+        List<Link> former = Stream.concat(links.values().stream(), dataLinks.values().stream()).toList();
         links.clear();
+        dataLinks.clear();
         var unused = timer.newTimeout(
                 timeout -> former.forEach(Link::disconnect), 2L * HANDSHAKE_MILLIS, TimeUnit.MILLISECONDS);
     }
@@ -196,18 +215,31 @@ public final class Network implements AutoCloseable {
         listeners.remove(listener);
     }
 
-    /** The connection to a node, or one that is coming up. */
+    /** The control lane to a node, which may still be connecting. */
     public Link link(Endpoint to) {
-        Link known = links.get(to);
+        return link(to, Lane.CONTROL);
+    }
+
+    /** The data lane, likewise. */
+    public Link dataLink(Endpoint to) {
+        return link(to, Lane.DATA);
+    }
+
+    private ConcurrentMap<Endpoint, Link> links(Lane lane) {
+        return lane == Lane.CONTROL ? links : dataLinks;
+    }
+
+    private Link link(Endpoint to, Lane lane) {
+        Link known = links(lane).get(to);
         if (known != null) {
             return known;
         }
-        Link link = new Link(to, timer, this::isUp, this::isDown, this::warn);
+        Link link = new Link(to, lane, timer, events);
         if (loops.isShuttingDown()) {
             link.fail(new IOException("this node is being closed"));
             return link;
         }
-        Link other = links.putIfAbsent(to, link);
+        Link other = links(lane).putIfAbsent(to, link);
         if (other != null) {
             return other;
         }
@@ -229,24 +261,77 @@ public final class Network implements AutoCloseable {
         if (!link.isLost()) {
             return link;
         }
-        link.disconnect();
+        disconnect(to);
         return link(to);
+    }
+
+    /** Sends a request to the peer of a control link, on the lane that suits it. */
+    private void send(Link control, String address, Message request, long nanos, long millis, Link.Callback callback) {
+        Endpoint to = control.to();
+        Link data = dataLinks.get(to);
+        if (data != null && data.isLost()) {
+            dataLost.put(to, System.nanoTime());
+            data.disconnect();
+        }
+        if (Lane.of(request) == Lane.CONTROL || !control.answers()) {
+            Long lost = request instanceof AppendEntriesRequest ? dataLost.get(to) : null;
+            if (lost != null && System.nanoTime() - lost < NO_HEARTBEATS_NANOS) {
+                callback.accept(null, new UndoneException("data does not reach " + to));
+            } else {
+                control.call(address, request, nanos, millis, callback);
+            }
+            return;
+        }
+        Link link = dataLink(to);
+        if (link.ready().isDone()) {
+            link.call(address, request, nanos, millis, callback);
+            return;
+        }
+        long begun = System.nanoTime();
+        after(link.ready(), callback, () -> {
+            long left = nanos == 0 ? 0 : Math.max(1, nanos - (System.nanoTime() - begun));
+            link.call(address, request, left, millis, callback);
+        });
+    }
+
+    /** Defers a call. Its callback also gets what the call would have thrown. */
+    private static void after(CompletableFuture<?> condition, Link.Callback callback, Runnable call) {
+        var unused = condition.whenComplete((result, failure) -> {
+            try {
+                call.run();
+            } catch (RuntimeException | OutOfMemoryError e) {
+                callback.accept(null, e);
+            }
+        });
+    }
+
+    /** Whether a large request of this node is arriving at a peer slowly, but is making progress. */
+    public boolean isSending() {
+        return System.nanoTime() - sending < SENDING_NANOS;
+    }
+
+    /** {@return which links were too slow in the last minute; empty if none was} */
+    public String slowLinks() {
+        return SlowLinks.describe(dataLinks.values());
     }
 
     /**
      * Sends a request to a node: by way of another one, if it does not answer this one.
      *
-     * @param millis how long to wait for the answer
+     * @param timeoutMillis how long to wait for the response, not counting the time that large messages take
      * @param callback is given an {@link UndoneException} if nothing was done
      */
-    public void call(Endpoint to, Message request, long millis, Link.Callback callback) {
-        long nanos = Link.nanosOnItsWay(request, millis);
+    public void call(Endpoint to, Message request, long timeoutMillis, Link.Callback callback) {
         Link direct = live(to);
+        long transfer = dataLinks.getOrDefault(to, direct).transferNanos(request);
+        long arrival = Link.nanosOnItsWay(request, timeoutMillis);
+        long nanos = arrival == 0 ? 0 : arrival + transfer;
+        long millis = timeoutMillis + TimeUnit.NANOSECONDS.toMillis(transfer);
         Link detour = direct.answers() ? null : detour(to);
         if (detour == null) {
-            direct.call("", request, nanos, millis, callback);
+            send(direct, "", request, nanos, millis, callback);
         } else {
-            detour.call(to.toString(), request, nanos, millis, (answer, failure) -> {
+            send(detour, to.toString(), request, nanos, millis, (answer, failure) -> {
                 if (failure instanceof UndoneException) {
                     inVain.put(to, System.nanoTime());
                     boolean unused = detours.remove(to, detour); // The next request takes another.
@@ -298,7 +383,7 @@ public final class Network implements AutoCloseable {
             // A node of the first release hangs up on who speaks in the name of another.
             callback.accept(null, new UndoneException("nothing can be passed on to " + address));
         } else {
-            link.call(address, request, nanos, PASSED_ON_MILLIS, LateException.allowed(callback));
+            send(link, address, request, nanos, PASSED_ON_MILLIS, LateException.allowed(callback));
         }
     }
 
@@ -330,22 +415,40 @@ public final class Network implements AutoCloseable {
                 });
     }
 
-    /** Gives up the connection to a node that does not answer, so that all who wait for it are told. */
+    /** Closes the connections to a node that does not respond, and fails the calls that wait for it. */
     public void disconnect(Endpoint to) {
-        Link link = links.get(to);
-        if (link != null) {
-            link.disconnect();
+        for (Lane lane : Lane.values()) {
+            Link link = links(lane).get(to);
+            if (link != null) {
+                link.disconnect();
+            }
         }
     }
 
-    private void isUp(Endpoint to) {
-        boolean unused = isCut.remove(to);
-        workers.execute(() -> listeners.forEach(listener -> listener.accept(to)));
-    }
+    private final class LinkEvents implements Link.Events {
+        @Override
+        public void up(Link link) {
+            if (link.lane() == Lane.CONTROL) {
+                boolean unused = isCut.remove(link.to());
+                workers.execute(() -> listeners.forEach(listener -> listener.accept(link.to())));
+            }
+        }
 
-    private void isDown(Link link) {
-        if (links.remove(link.to(), link)) {
-            boolean unused = isCut.add(link.to());
+        @Override
+        public void down(Link link) {
+            if (links(link.lane()).remove(link.to(), link) && link.lane() == Lane.CONTROL) {
+                boolean unused = isCut.add(link.to());
+            }
+        }
+
+        @Override
+        public void warn(String subject, String message) {
+            Network.this.warn(subject, message);
+        }
+
+        @Override
+        public void sending() {
+            sending = System.nanoTime();
         }
     }
 
@@ -398,12 +501,12 @@ public final class Network implements AutoCloseable {
     }
 
     /** Has a handler given whole frames from now on. */
-    static void decodeFrames(ChannelHandlerContext handler, int longest) {
+    static void decodeFrames(ChannelHandlerContext handler, int longest, Inflow.Progress progress) {
         var unused = handler.pipeline()
                 .addBefore(
                         handler.name(),
                         null,
-                        new LengthFieldBasedFrameDecoder(longest, 0, Frame.LENGTH_BYTES, 0, Frame.LENGTH_BYTES));
+                        new Inflow(longest, progress));
     }
 
     /** Whether both ends of a connection know times and addresses, when their handshake is done. */
