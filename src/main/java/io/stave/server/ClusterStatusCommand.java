@@ -6,6 +6,7 @@ import io.stave.cli.terminal.Text;
 import io.stave.cli.terminal.Units;
 import io.stave.cluster.ClusterClient;
 import io.stave.service.MemberState;
+import io.stave.service.MemberState.Participation;
 import io.stave.service.ShardInfo;
 import java.io.IOException;
 import java.time.Duration;
@@ -37,8 +38,8 @@ public final class ClusterStatusCommand extends NodeCommand {
         }
         boolean inRegions = members.stream().anyMatch(member -> !member.region().isEmpty());
         Table table = inRegions
-                ? new Table("NODE", "REGION", "STATE", ">BEHIND", ">USED", ">FREE", "DATA", "HTTP", "REDIS")
-                : new Table("NODE", "STATE", ">BEHIND", ">USED", ">FREE", "DATA", "HTTP", "REDIS");
+                ? new Table("NODE", "REGION", "STATE", ">BEHIND", ">USED", ">FREE", "DATA", "HTTP", "REDIS", "RELEASE")
+                : new Table("NODE", "STATE", ">BEHIND", ">USED", ">FREE", "DATA", "HTTP", "REDIS", "RELEASE");
         for (MemberState member : members) {
             List<String> cells = new ArrayList<>(List.of(
                     member.node(),
@@ -49,7 +50,8 @@ public final class ClusterStatusCommand extends NodeCommand {
                     bytes(member, member.freeBytes()),
                     data(member),
                     port(member, member.http()),
-                    port(member, member.redis())));
+                    port(member, member.redis()),
+                    member.release().isEmpty() ? "?" : Text.safe(member.release())));
             if (!inRegions) {
                 cells.remove(1);
             }
@@ -144,11 +146,19 @@ public final class ClusterStatusCommand extends NodeCommand {
     }
 
     private static String state(MemberState member) {
-        return member.leads()
-                ? "leads"
-                : !member.answers()
-                        ? "no answer"
-                        : member.shortOfSpace() ? "disk full" : member.votes() ? "follows" : "learns";
+        if (member.participation() == Participation.REFUSED) {
+            return "refused";
+        }
+        if (!member.answers()) {
+            return "no answer";
+        }
+        if (member.leads()) {
+            return "leads";
+        }
+        if (member.shortOfSpace()) {
+            return "disk full";
+        }
+        return member.participation() == Participation.STOPPED ? "stopped" : member.votes() ? "follows" : "learns";
     }
 
     /** A node that has not answered yet has not said either. */

@@ -27,6 +27,7 @@ package io.stave.service;
  * @param region where it is; empty if nobody has said
  * @param votes whether it is one of those whose majority decides; if not, it only has the data
  * @param warning what slows it down without stopping it, such as a slow link; empty if nothing does
+ * @param participation whether it replicates and votes, provided that it runs
  */
 public record MemberState(
         String node,
@@ -52,7 +53,17 @@ public record MemberState(
         int refusedHandOffs,
         String region,
         boolean votes,
-        String warning) {
+        String warning,
+        Participation participation) {
+
+    /** Whether a running node does its part. If not, {@link #problem} says why. */
+    public enum Participation {
+        ACTIVE,
+        /** It has dropped out, for now or for good. */
+        STOPPED,
+        /** Its peers refuse it, because its release is too old. */
+        REFUSED
+    }
 
     /** What the last comparison of all replicas has said. */
     public enum Data {

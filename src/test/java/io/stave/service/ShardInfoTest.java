@@ -34,7 +34,8 @@ class ShardInfoTest {
                 0,
                 "",
                 !node.startsWith("far"),
-                "");
+                "",
+                MemberState.Participation.ACTIVE);
     }
 
     private static int spare(List<ShardInfo> shards, String... down) {

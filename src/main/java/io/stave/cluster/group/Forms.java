@@ -59,6 +59,16 @@ public final class Forms {
         return agreed >= form;
     }
 
+    /** {@return why a member with this release and feature version cannot participate; empty if it can} */
+    public String refusal(String release, int supported) {
+        int needed = agreed;
+        return supported >= needed
+                ? ""
+                : "is refused: " + (release.isEmpty() ? "its release" : "release " + release)
+                        + " supports feature version " + supported + ", but the cluster has been upgraded to " + needed
+                        + "; start it with the release of the other nodes";
+    }
+
     /** Whether a node of the first release has been a member, and may still be one. */
     boolean mayHaveFirstRelease() {
         return agreed == FIRST;

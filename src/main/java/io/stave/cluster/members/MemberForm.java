@@ -5,6 +5,7 @@ import io.stave.cluster.wire.Control;
 import io.stave.cluster.wire.Fields;
 import io.stave.service.MemberState;
 import io.stave.service.MemberState.Data;
+import io.stave.service.MemberState.Participation;
 
 /** The state of a member as fields of a {@link Control} request. */
 final class MemberForm {
@@ -36,7 +37,8 @@ final class MemberForm {
                 "refusedHandOffs", state.refusedHandOffs(),
                 "region", state.region(),
                 "votes", state.votes(),
-                "warning", state.warning());
+                "warning", state.warning(),
+                "participation", state.participation().name());
     }
 
     static MemberState decode(Struct fields) {
@@ -64,7 +66,18 @@ final class MemberForm {
                 (int) Fields.number(fields, "refusedHandOffs"),
                 Fields.text(fields, "region"),
                 !fields.containsFields("votes") || Fields.isTrue(fields, "votes"),
-                Fields.text(fields, "warning"));
+                Fields.text(fields, "warning"),
+                participation(fields));
+    }
+
+    private static Participation participation(Struct fields) {
+        for (Participation known : Participation.values()) {
+            if (known.name().equals(Fields.text(fields, "participation"))) {
+                return known;
+            }
+        }
+        // Earlier releases report only the problem.
+        return Fields.text(fields, "problem").isEmpty() ? Participation.ACTIVE : Participation.STOPPED;
     }
 
     private static Data data(String name) {

@@ -5,6 +5,7 @@ import com.google.protobuf.Struct;
 import io.stave.cluster.group.Comparison.Verdict;
 import io.stave.cluster.group.GroupContext;
 import io.stave.service.MemberState;
+import io.stave.service.MemberState.Participation;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Comparator;
@@ -36,11 +37,12 @@ final class MemberList {
                 .sorted(Comparator.comparing(peer -> peer.getKey().toString()))
                 .forEach(peer -> {
                     Peer known = peer.getValue();
-                    Report said = known.said;
+                    Report refused = known.refused;
+                    Report said = refused == null ? known.said : refused;
                     all.add(seen(
                             peer.getKey(),
                             said == null ? NOTHING : said,
-                            known.hasAnswered() && known.answers(),
+                            refused == null && known.hasAnswered() && known.answers(),
                             entries - known.entriesAhead,
                             millis - known.millisAhead));
                 });
@@ -57,6 +59,7 @@ final class MemberList {
     private MemberState seen(PeerId member, Report report, boolean answers, long behind, long behindMillis) {
         Verdict verdict = context.comparison().verdict(member);
         MemberState said = report.state();
+        String refusal = report.name().isEmpty() ? "" : context.node().forms().refusal(said.release(), report.forms());
         return new MemberState(
                 member.getEndpoint().toString(),
                 answers,
@@ -71,7 +74,7 @@ final class MemberList {
                 said.shortOfSpace(),
                 verdict.data(),
                 verdict.time(),
-                report.problem(),
+                refusal.isEmpty() ? report.problem() : "this node " + refusal,
                 said.http(),
                 said.redis(),
                 said.release(),
@@ -81,6 +84,7 @@ final class MemberList {
                 said.refusedHandOffs(),
                 said.region(),
                 votes.test(member),
-                answers ? said.warning() : "");
+                answers ? said.warning() : "",
+                refusal.isEmpty() ? said.participation() : Participation.REFUSED);
     }
 }

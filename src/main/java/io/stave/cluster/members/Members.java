@@ -3,6 +3,7 @@ package io.stave.cluster.members;
 import com.alipay.sofa.jraft.entity.PeerId;
 import com.alipay.sofa.jraft.util.Endpoint;
 import com.google.protobuf.Struct;
+import io.stave.cluster.group.Forms;
 import io.stave.cluster.group.GroupContext;
 import io.stave.cluster.group.Member;
 import io.stave.cluster.node.NodeDirectory;
@@ -16,6 +17,8 @@ import io.stave.cluster.wire.Control;
 import io.stave.cluster.wire.Fields;
 import io.stave.cluster.wire.Network;
 import io.stave.service.MemberState;
+import io.stave.service.ServiceException;
+import io.stave.service.ServiceException.Reason;
 import java.io.IOException;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
@@ -95,9 +98,13 @@ public final class Members implements AutoCloseable {
         this.list = new MemberList(context, this::votes);
         this.network = network;
         this.memory = new PeerMemory(context.root(), self.toString(), run, this::logs);
+        // Without a name, so that the peer does not take it for the comparison of memories that precedes votes.
+        network.refusals().onConnect(peer -> control.ask(peer, STATE, Fields.of())
+                .thenAccept(said -> network.refusals().set(peer, refusal(Report.decode(said)))));
         control.serve(STATE, asker -> {
             boolean unused = membership.meets(asker);
             String name = Fields.text(asker, "name");
+            requireAccepted(name, asker);
             compareMemories(name, asker);
             noteAsker(name);
             return CompletableFuture.completedFuture(PeerMemory.add(report.encode(votes(self)), memory.tell(name)));
@@ -106,6 +113,20 @@ public final class Members implements AutoCloseable {
                 MEMBERS,
                 unused -> CompletableFuture.completedFuture(Fields.of(
                         MEMBERS, list().stream().map(MemberForm::encode).toList())));
+    }
+
+    private String refusal(Report said) {
+        return context.node().forms().refusal(said.state().release(), said.forms());
+    }
+
+    /** A refused node must not learn who leads, or it would forward requests. */
+    private void requireAccepted(String name, Struct asker) {
+        PeerId peer = PeerId.parsePeer(name);
+        String refusal = peer == null ? "" : network.refusals().reason(peer.getEndpoint());
+        // A node that was upgraded again says so, since it may ask before it listens.
+        if (!refusal.isEmpty() && context.node().forms().has(Forms.of(asker) + 1)) {
+            throw new ServiceException(Reason.UNAVAILABLE, name + " " + refusal);
+        }
     }
 
     private void noteAsker(String name) {
@@ -182,7 +203,7 @@ public final class Members implements AutoCloseable {
                 .whenComplete((said, failure) -> {
                     known.underWay = false;
                     known.refuses = said == null && isRefusal(failure);
-                    if (said != null && membership.meets(said)) {
+                    if (said != null && membership.meets(said) && accepts(peer, known, Report.decode(said))) {
                         known.asked = sent;
                         heard(
                                 peer,
@@ -192,6 +213,17 @@ public final class Members implements AutoCloseable {
                         network.workers().execute(() -> compareMemories(name, said));
                     }
                 });
+    }
+
+    /** A member that lacks the agreed feature version cannot read the log, and counts as down. */
+    private boolean accepts(PeerId peer, Peer known, Report said) {
+        String refusal = refusal(said);
+        network.refusals().set(peer.getEndpoint(), refusal);
+        if (!refusal.isEmpty() && known.refused == null) {
+            LOG.log(Level.WARNING, peer.getEndpoint() + " " + refusal);
+        }
+        known.refused = refusal.isEmpty() ? null : said;
+        return refusal.isEmpty();
     }
 
     /**
@@ -272,7 +304,7 @@ public final class Members implements AutoCloseable {
             if (known.isMissed != known.isMissing()) {
                 known.isMissed = !known.isMissed;
                 LOG.log(
-                        known.isMissed ? Level.WARNING : Level.INFO,
+                        known.refused != null ? Level.DEBUG : known.isMissed ? Level.WARNING : Level.INFO,
                         peer.getEndpoint() + (known.isMissed ? " does not answer" : " answers again"));
                 if (known.isMissed) {
                     control.giveUp(peer.getEndpoint());

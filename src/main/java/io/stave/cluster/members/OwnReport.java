@@ -12,6 +12,7 @@ import io.stave.cluster.route.Supervisor;
 import io.stave.cluster.wire.Fields;
 import io.stave.cluster.wire.Network;
 import io.stave.service.MemberState;
+import io.stave.service.MemberState.Participation;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -117,6 +118,7 @@ final class OwnReport {
                 context.node().handOffs().store().refusedCount(),
                 context.node().region(),
                 votes,
-                network.slowLinks());
+                network.slowLinks(),
+                supervisor.problem().isEmpty() && !membership.isOut() ? Participation.ACTIVE : Participation.STOPPED);
     }
 }

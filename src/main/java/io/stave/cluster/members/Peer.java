@@ -16,6 +16,9 @@ final class Peer {
     private final long known = System.nanoTime();
     volatile @Nullable Report said;
 
+    /** Its last report if that showed too old a release; else null. */
+    volatile @Nullable Report refused;
+
     volatile long heard;
 
     /** When it was asked for that. */

@@ -2,6 +2,7 @@ package io.stave.cluster.members;
 
 import com.alipay.sofa.jraft.entity.PeerId;
 import com.google.protobuf.Struct;
+import io.stave.cluster.group.Forms;
 import io.stave.cluster.machine.Directories;
 import io.stave.cluster.node.NodeDirectory;
 import io.stave.cluster.node.NodeFile;
@@ -75,7 +76,7 @@ public final class Rejoining {
             Control control = new Control(network);
             List<CompletableFuture<String>> answers = others.stream()
                     .map(other -> {
-                        Struct asked = PeerMemory.add(Membership.introduce(node), memory.tell(other.toString()));
+                        Struct asked = Forms.addTo(PeerMemory.add(Membership.introduce(node), memory.tell(other.toString())));
                         return control.ask(other.getEndpoint(), Members.STATE, asked)
                                 .thenApply(said -> memory.forgotten(other.toString(), PeerMemory.of(said)))
                                 .exceptionally(failure -> "")

@@ -108,6 +108,7 @@ public final class Link extends SimpleChannelInboundHandler<ByteBuf> {
     private final Throughput sent = new Throughput();
     private final Throughput received = new Throughput();
     private final CompletableFuture<Channel> ready = new CompletableFuture<>();
+    private final CompletableFuture<Boolean> checked = new CompletableFuture<>();
     private final ConcurrentMap<Integer, Call> calls = new ConcurrentHashMap<>();
     private final AtomicInteger numbers = new AtomicInteger();
 
@@ -154,6 +155,11 @@ public final class Link extends SimpleChannelInboundHandler<ByteBuf> {
     /** Completes when requests may be sent, or with why that will never be. */
     public CompletableFuture<Channel> ready() {
         return ready;
+    }
+
+    /** Completes when {@link Refusals} has checked the peer of a control lane that is up. */
+    CompletableFuture<Boolean> checked() {
+        return checked;
     }
 
     public boolean isUp() {

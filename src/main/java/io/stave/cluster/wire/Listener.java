@@ -10,6 +10,7 @@ import com.alipay.sofa.jraft.rpc.RpcRequests.AppendEntriesRequest;
 import com.alipay.sofa.jraft.rpc.RpcRequests.ErrorResponse;
 import com.alipay.sofa.jraft.rpc.RpcRequests.InstallSnapshotRequest;
 import com.alipay.sofa.jraft.rpc.RpcRequests.PingRequest;
+import com.alipay.sofa.jraft.rpc.RpcRequests.ReadIndexRequest;
 import com.alipay.sofa.jraft.rpc.RpcRequests.RequestVoteRequest;
 import com.alipay.sofa.jraft.rpc.RpcRequests.TimeoutNowRequest;
 import com.alipay.sofa.jraft.rpc.RpcServer;
@@ -185,6 +186,10 @@ public final class Listener implements RpcServer {
             if (!isPassedOn) { // or the one has seen to it that has passed it on
                 check(sender(request));
             }
+            if (isRefused(request instanceof ReadIndexRequest read ? read.getServerId() : sender(request))) {
+                refuse(context, frame.number());
+                return;
+            }
             if (request instanceof RequestVoteRequest vote && !isIntroduced(vote.getServerId())) {
                 refuse(context, frame.number());
                 return;
@@ -265,6 +270,11 @@ public final class Listener implements RpcServer {
                 appending = known;
             }
             return known;
+        }
+
+        private boolean isRefused(String sender) {
+            PeerId peer = network.refusals().isEmpty() ? null : PeerId.parsePeer(sender);
+            return peer != null && !network.refusals().reason(peer.getEndpoint()).isEmpty();
         }
 
         private boolean isIntroduced(String candidate) {

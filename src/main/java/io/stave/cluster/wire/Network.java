@@ -4,6 +4,7 @@ import com.alipay.sofa.jraft.entity.PeerId;
 import com.alipay.sofa.jraft.rpc.RpcRequests.AppendEntriesRequest;
 import com.alipay.sofa.jraft.util.Endpoint;
 import com.google.protobuf.Message;
+import com.google.protobuf.Struct;
 import io.netty.bootstrap.Bootstrap;
 import io.netty.bootstrap.ServerBootstrap;
 import io.netty.buffer.ByteBufAllocator;
@@ -124,6 +125,7 @@ public final class Network implements AutoCloseable {
     /** When the data lane to a node was given up although its control lane worked. */
     private final ConcurrentMap<Endpoint, Long> dataLost = new ConcurrentHashMap<>();
 
+    private final Refusals refusals = new Refusals();
     private final Link.Events events = new LinkEvents();
 
     /** When a peer last confirmed a part of a large request. */
@@ -189,6 +191,10 @@ public final class Network implements AutoCloseable {
         if (text != null) {
             LOG.log(Level.WARNING, text);
         }
+    }
+
+    public Refusals refusals() {
+        return refusals;
     }
 
     /** For what may wait for a disk or a lock. */
@@ -323,6 +329,17 @@ public final class Network implements AutoCloseable {
      */
     public void call(Endpoint to, Message request, long timeoutMillis, Link.Callback callback) {
         Link direct = live(to);
+        if (!(request instanceof Struct)) {
+            if (direct.isUp() && !direct.checked().isDone()) {
+                after(direct.checked(), callback, () -> call(to, request, timeoutMillis, callback));
+                return;
+            }
+            String refusal = refusals.reason(to);
+            if (!refusal.isEmpty()) {
+                callback.accept(null, new UndoneException(to + " " + refusal));
+                return;
+            }
+        }
         long transfer = dataLinks.getOrDefault(to, direct).transferNanos(request);
         long arrival = Link.nanosOnItsWay(request, timeoutMillis);
         long nanos = arrival == 0 ? 0 : arrival + transfer;
@@ -430,6 +447,7 @@ public final class Network implements AutoCloseable {
         public void up(Link link) {
             if (link.lane() == Lane.CONTROL) {
                 boolean unused = isCut.remove(link.to());
+                refusals.check(link);
                 workers.execute(() -> listeners.forEach(listener -> listener.accept(link.to())));
             }
         }

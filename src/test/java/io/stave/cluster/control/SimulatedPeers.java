@@ -159,7 +159,8 @@ final class SimulatedPeers {
                 0,
                 node.region,
                 true,
-                "");
+                "",
+                MemberState.Participation.ACTIVE);
         return new Report(
                 node.name.toString(), own, 0, 0, 0, 0, NOTHING, node.zone, node.weight, states(), true, 0, node.forms);
     }
