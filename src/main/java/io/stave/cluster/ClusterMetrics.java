@@ -15,6 +15,7 @@ import io.stave.cluster.route.Shards;
 import io.stave.cluster.route.Supervisor;
 import io.stave.service.MemberState;
 import io.stave.service.MemberState.Data;
+import io.stave.service.ShardInfo;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Predicate;
@@ -54,6 +55,12 @@ final class ClusterMetrics implements MeterBinder {
                 "shards",
                 "Shards that no node leads as far as this one knows, so that their keys cannot be used",
                 () -> shards.list().stream().filter(shard -> !shard.isLed()).count());
+        gauge(
+                registry,
+                "underreplicated.shards",
+                "shards",
+                "Shards with fewer working replicas than they should have",
+                () -> ShardInfo.underReplicated(members.list(), shards.list()).size());
         gauge(
                 registry,
                 "handoffs",

@@ -463,6 +463,9 @@ public final class ReplicatedStore implements KeyValueService {
         if (problem == null && health.ready()) {
             problem = home.trouble();
         }
+        if (problem == null) {
+            problem = members.stall();
+        }
         return problem == null
                 ? health
                 : new StoreHealth(

@@ -60,6 +60,10 @@ public final class ClusterStatusCommand extends NodeCommand {
         table.lines(terminal.outStyle()).forEach(terminal.out()::println);
         showRegions(members);
         show(shards);
+        String underReplicated = ShardInfo.describeUnderReplicated(members, shards);
+        if (!underReplicated.isEmpty()) {
+            print("", underReplicated + ".");
+        }
         long compared =
                 members.stream().mapToLong(MemberState::comparedAt).max().orElse(0);
         if (compared > 0) {

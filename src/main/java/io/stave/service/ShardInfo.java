@@ -15,9 +15,40 @@ import java.util.stream.Stream;
  */
 public record ShardInfo(int number, Slots slots, boolean isLed, List<String> nodes, int voters) {
 
+    /** How many replicas of a shard vote, if there are that many nodes. */
+    public static final int REPLICAS = 3;
+
     /** {@return whether every node has it, as all data is before it is spread} */
     public boolean isEverywhere() {
         return number == 1;
+    }
+
+    /** {@return the numbers of the shards with fewer working voters than three, or than there are nodes that vote} */
+    public static List<Integer> underReplicated(List<MemberState> members, List<ShardInfo> shards) {
+        Set<String> working = members.stream()
+                .filter(member -> member.answers() && member.participation() == MemberState.Participation.ACTIVE)
+                .map(MemberState::node)
+                .collect(Collectors.toSet());
+        long wanted =
+                Math.min(REPLICAS, members.stream().filter(MemberState::votes).count());
+        return shards.stream()
+                .filter(shard -> !shard.isEverywhere())
+                .filter(shard -> shard.nodes().subList(0, shard.voters()).stream()
+                                .filter(working::contains)
+                                .count()
+                        < wanted)
+                .map(ShardInfo::number)
+                .toList();
+    }
+
+    /** {@return a sentence about the under-replicated shards; empty if there are none} */
+    public static String describeUnderReplicated(List<MemberState> members, List<ShardInfo> shards) {
+        List<Integer> numbers = underReplicated(members, shards);
+        return numbers.isEmpty()
+                ? ""
+                : numbers.size() + " of " + shards.size() + " shards " + (numbers.size() == 1 ? "is" : "are")
+                        + " under-replicated: "
+                        + numbers.stream().map(String::valueOf).collect(Collectors.joining(", "));
     }
 
     /** {@return how many more nodes may be lost, whichever, until some requests wait; negative if some do by now} */

@@ -67,10 +67,14 @@ class DowngradeTest extends TestNodes {
 
             assertEquals("0.2.0", seen(name).release());
             assertFalse(seen(name).answers());
-            assertTrue(seen(name).problem().contains("feature version 4"), seen(name).problem());
+            assertTrue(
+                    seen(name).problem().contains("feature version 4"),
+                    seen(name).problem());
             CompletableFuture<Struct> asked =
                     control.ask(nodes.get(0).member().self().getEndpoint(), Members.STATE, report);
-            assertTrue(assertThrows(ExecutionException.class, asked::get).getMessage().contains("is refused"));
+            assertTrue(assertThrows(ExecutionException.class, asked::get)
+                    .getMessage()
+                    .contains("is refused"));
             assertEquals(0, appends.get());
             listener.shutdown();
         }

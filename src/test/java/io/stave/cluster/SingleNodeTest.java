@@ -85,7 +85,8 @@ class SingleNodeTest extends TestNodes {
                 0,
                 "",
                 false,
-                new Result(0, "")));
+                new Result(0, ""),
+                0));
     }
 
     /** Or a write that this node has taken alone would wait until another node leads. */
@@ -126,7 +127,8 @@ class SingleNodeTest extends TestNodes {
                     0,
                     "",
                     false,
-                    new Result(0, ""));
+                    new Result(0, ""),
+                    0);
             shards.replicas(Map.of(leader.getEndpoint(), List.of(said)));
             assertEquals(slots == Slots.COUNT, shards.version(2) >= known + 9_000);
         }

@@ -84,7 +84,8 @@ class SlowLinkTest {
     @Test
     void heartbeatOvertakesEntriesWhichArriveInTheEnd() throws Exception {
         assertEquals("", client.slowLinks());
-        CompletableFuture<Message> entries = call(HEARTBEAT.toBuilder().setData(LARGE).build());
+        CompletableFuture<Message> entries =
+                call(HEARTBEAT.toBuilder().setData(LARGE).build());
         assertEquals(HEARTBEAT, call(HEARTBEAT).get());
         assertFalse(entries.isDone());
         assertEquals(HEARTBEAT, entries.get());

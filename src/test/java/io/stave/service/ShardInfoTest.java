@@ -38,6 +38,19 @@ class ShardInfoTest {
                 MemberState.Participation.ACTIVE);
     }
 
+    @Test
+    void shardIsUnderReplicatedWithoutThreeWorkingVoters() {
+        List<MemberState> members = Stream.of("a", "b", "c", "d")
+                .map(node -> member(node, !node.equals("d")))
+                .toList();
+        List<ShardInfo> shards = List.of(
+                new ShardInfo(2, new Slots(0, 9), true, List.of("a", "b", "c"), 3),
+                new ShardInfo(3, new Slots(9, 20), true, List.of("a", "b", "d"), 3),
+                new ShardInfo(4, new Slots(20, Slots.COUNT), true, List.of("a", "b", "c"), 2));
+        assertEquals("2 of 3 shards are under-replicated: 3, 4", ShardInfo.describeUnderReplicated(members, shards));
+        assertEquals(List.of(), ShardInfo.underReplicated(members.subList(0, 2), shards), "there are only two nodes");
+    }
+
     private static int spare(List<ShardInfo> shards, String... down) {
         List<MemberState> members = Stream.of("a", "b", "c", "d", "e")
                 .map(node -> member(node, !List.of(down).contains(node)))

@@ -1,8 +1,10 @@
 package io.stave.cluster.control;
 
+import io.stave.cluster.members.CatchUp;
 import io.stave.cluster.node.Epochs;
 import io.stave.cluster.route.ShardMap;
 import io.stave.cluster.route.ShardView;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.Collectors;
@@ -13,6 +15,9 @@ import org.jspecify.annotations.Nullable;
  * counts that anew.
  */
 final class Planners {
+
+    /** A node that fails this often to create a replica is avoided. */
+    private static final int MAX_HOST_ATTEMPTS = 10;
 
     private final Agenda votes = new Agenda("deciding who votes", new VotePlanner());
 
@@ -28,11 +33,19 @@ final class Planners {
     /** Who was in which group at the last look. */
     private ShardView earlier = new ShardView(List.of(), List.of(), Map.of());
 
+    private final CatchUp catchUp = new CatchUp();
+
     private boolean haveVoters;
+
+    /** The last request to create a replica, and how often in a row it was made. */
+    private @Nullable Step lastHost;
+
+    private int hostAttempts;
 
     /** To be called once a second while this node leads. */
     void look(ShardMap map, ShardView groups, Epochs epochs) {
-        lasting = Symptom.count(map, groups, epochs, lasting, earlier);
+        catchUp.observe(groups);
+        lasting = Symptom.count(map, groups, epochs, lasting, earlier, catchUp);
         earlier = groups;
     }
 
@@ -49,7 +62,18 @@ final class Planners {
     /** The first step that one of them wants; null if there is nothing to do for now. */
     @Nullable
     Step next(ClusterState state) {
-        return next(state, all);
+        Step step = next(state, all);
+        if (step instanceof ShardStep.Host host) {
+            hostAttempts = host.equals(lastHost) ? hostAttempts + 1 : 1;
+            lastHost = host;
+            if (hostAttempts >= MAX_HOST_ATTEMPTS) {
+                lasting = new LinkedHashMap<>(lasting);
+                lasting.put(Symptom.avoided(host.node()), 1);
+            }
+        } else if (step instanceof ShardStep.Feed) {
+            lastHost = null;
+        }
+        return step;
     }
 
     /** The next step about who is in the cluster and who votes, which can be decided by what this node sees at once. */

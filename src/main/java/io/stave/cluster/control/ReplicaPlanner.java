@@ -12,6 +12,7 @@ import io.stave.cluster.route.ShardMap.Part;
 import io.stave.cluster.route.ShardState;
 import io.stave.cluster.route.ShardView;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -58,8 +59,8 @@ final class ReplicaPlanner implements Planner {
         if (!groups.mostAnswer(voting)) {
             return WAIT; // Else the shards would give up replicas for some that cannot be made.
         }
-        Map<Integer, Places> wanted = Placement.of(nodes, primary, ShardMap.REPLICAS, now);
-        for (Part part : state.map().shards()) {
+        Map<Integer, Places> wanted = place(state, nodes, now);
+        for (Part part : byUrgency(state)) {
             Step step = groups.leader(part.number()) == null
                     ? null
                     : new Shard(state, part, now, wanted, Math.min(ShardMap.REPLICAS, voting.size())).next();
@@ -69,6 +70,64 @@ final class ReplicaPlanner implements Planner {
         }
         Step step = tidy(state);
         return step != null ? step : areLed ? letGo(state) : WAIT;
+    }
+
+    /** Places the replicas without stuck ones and avoided nodes, except where a shard would then have fewer. */
+    private static Map<Integer, Places> place(
+            ClusterState state, Map<String, List<Placement.Node>> nodes, Map<Integer, List<String>> now) {
+        String primary = state.regions().primary();
+        Map<Integer, Places> usual = Placement.of(nodes, primary, ShardMap.REPLICAS, now);
+        List<Placement.Node> voting = nodes.getOrDefault(primary, List.of());
+        List<String> names = voting.stream().map(Placement.Node::name).toList();
+        Map<Integer, List<String>> kept = new HashMap<>();
+        now.forEach((shard, holders) -> {
+            List<String> rest = new ArrayList<>(holders);
+            state.groups().all(shard).stream()
+                    .filter(member -> names.contains(node(member)) && isGivenUp(state, shard, member))
+                    .forEach(member -> rest.remove(node(member)));
+            kept.put(shard, rest);
+        });
+        List<Placement.Node> willing = voting.stream()
+                .map(one -> isAvoided(state, endpoint(one.name()))
+                        ? new Placement.Node(one.name(), one.zone(), one.weight(), false)
+                        : one)
+                .toList();
+        if (kept.equals(now) && willing.equals(voting)) {
+            return usual;
+        }
+        Map<String, List<Placement.Node>> others = new TreeMap<>(nodes);
+        others.put(primary, willing);
+        Map<Integer, Places> places = new HashMap<>(usual);
+        Placement.of(others, primary, ShardMap.REPLICAS, kept)
+                .forEach((shard, avoiding) -> places.merge(
+                        shard,
+                        avoiding,
+                        (old, next) -> next.voters().size() < old.voters().size() ? old : next));
+        return places;
+    }
+
+    private static boolean isAvoided(ClusterState state, Endpoint node) {
+        return state.looks(Symptom.avoided(node)) > 0;
+    }
+
+    /** A learner on an avoided node is given up at once, so that a step of progress does not undo the decision. */
+    private static boolean isGivenUp(ClusterState state, int shard, PeerId member) {
+        return Symptom.isStuck(state.lasting(), state.groups(), shard, member)
+                || (isAvoided(state, member.getEndpoint())
+                        && state.looks(new Symptom(Kind.REPLICA_BEHIND, shard, member)) > 0);
+    }
+
+    /** Shards with fewer voters first: a repair must not wait for a replica that only moves for balance. */
+    private static List<Part> byUrgency(ClusterState state) {
+        ShardView groups = state.groups();
+        return state.map().shards().stream()
+                .sorted(Comparator.comparingLong(part -> Math.min(
+                        ShardMap.REPLICAS,
+                        groups.group(part.number()).stream()
+                                .filter(member ->
+                                        groups.answers(member.getEndpoint()) && !groups.isMissing(member, part))
+                                .count())))
+                .toList();
     }
 
     /** The node of a member, as {@link Placement} knows it. */
@@ -118,6 +177,9 @@ final class ReplicaPlanner implements Planner {
             Symptom symptom = seen.getKey();
             PeerId replica = symptom.replica();
             if (symptom.kind() == Kind.REPLICA_LEFT && replica != null && seen.getValue() >= LOOKS) {
+                if (isAvoided(state, replica.getEndpoint()) && seen.getValue() % LOOKS != 0) {
+                    continue; // It may never succeed, and must not hold up what follows.
+                }
                 return new ShardStep.Ask(replica.getEndpoint(), LocalShards.DROP, symptom.shard(), replica);
             }
         }
@@ -161,6 +223,7 @@ final class ReplicaPlanner implements Planner {
 
     /** What is to be done for one shard, which somebody leads. */
     private static final class Shard {
+        private final ClusterState state;
         private final ShardMap map;
         private final ShardView groups;
         private final Part part;
@@ -184,6 +247,7 @@ final class ReplicaPlanner implements Planner {
                 Map<Integer, List<String>> sound,
                 Map<Integer, Places> wanted,
                 int possible) {
+            this.state = state;
             this.possible = possible;
             this.map = state.map();
             this.groups = state.groups();
@@ -197,6 +261,11 @@ final class ReplicaPlanner implements Planner {
 
         @Nullable
         Step next() {
+            for (PeerId member : leader.learners()) {
+                if (!wanted.all().contains(node(member)) && isGivenUp(state, number, member)) {
+                    return remove(member); // Its transfer would compete with that of its successor.
+                }
+            }
             for (String node : wanted.all()) {
                 PeerId member = there.get(node);
                 if (member == null) {
@@ -255,6 +324,7 @@ final class ReplicaPlanner implements Planner {
             return groups.replica(member.getEndpoint(), number)
                     .filter(replica -> replica.name().equals(member)
                             && replica.problem().isEmpty()
+                            && state.looks(new Symptom(Kind.REPLICA_BEHIND, number, member)) == 0
                             && replica.applied() > 0
                             && replica.applied() > leader.applied() - MOST_BEHIND)
                     .isPresent();

@@ -4,6 +4,7 @@ import com.alipay.sofa.jraft.entity.PeerId;
 import com.alipay.sofa.jraft.util.Endpoint;
 import io.stave.cluster.group.GroupContext;
 import io.stave.cluster.group.GroupEpoch;
+import io.stave.cluster.members.CatchUp;
 import io.stave.cluster.node.Epochs;
 import io.stave.cluster.route.ShardMap;
 import io.stave.cluster.route.ShardMap.Part;
@@ -30,6 +31,12 @@ record Symptom(Kind kind, int shard, @Nullable PeerId replica) {
         REPLICA_MISSING,
         /** A node has a replica that is in its group no more. */
         REPLICA_LEFT,
+        /** A learner lacks entries that its leader had some seconds ago. */
+        REPLICA_BEHIND,
+        /** A replica is behind and makes no progress, see {@link CatchUp}. */
+        REPLICA_STALLED,
+        /** A replica on this node was stuck recently, so the node gets no new ones. Its shard is 0. */
+        NODE_AVOIDED,
         /** Nobody leads a shard. */
         NOT_LED,
         /** No node knows yet that it is to have a replica of a new shard. */
@@ -43,8 +50,25 @@ record Symptom(Kind kind, int shard, @Nullable PeerId replica) {
     /** With more writes a second a shard is busy. */
     static final long MOST_WRITES = 5_000;
 
+    /** For this many looks a node gets no replicas after one was stuck there. */
+    static final int AVOIDED_LOOKS = 600;
+
+    /** A voter has the data already, so it gets this many times the timeout of a learner. */
+    private static final int VOTER_TIMEOUTS = 4;
+
     Symptom(Kind kind, int shard) {
         this(kind, shard, null);
+    }
+
+    static Symptom avoided(Endpoint node) {
+        return new Symptom(Kind.NODE_AVOIDED, 0, new PeerId(node, 0));
+    }
+
+    /** Whether a replica has stalled for so long that another node should take its place. */
+    static boolean isStuck(Map<Symptom, Integer> lasting, ShardView groups, int shard, PeerId member) {
+        int looks = lasting.getOrDefault(new Symptom(Kind.REPLICA_STALLED, shard, member), 0);
+        long timeouts = groups.group(shard).contains(member) ? VOTER_TIMEOUTS : 1;
+        return looks >= timeouts * CatchUp.TIMEOUT_SECONDS + CatchUp.loadSeconds(groups, shard, member);
     }
 
     /**
@@ -52,20 +76,57 @@ record Symptom(Kind kind, int shard, @Nullable PeerId replica) {
      *
      * @param before the same at the last look
      * @param earlier who was in which group at that time
+     * @param catchUp has observed the present view
      */
     static Map<Symptom, Integer> count(
-            ShardMap map, ShardView groups, Epochs epochs, Map<Symptom, Integer> before, ShardView earlier) {
+            ShardMap map,
+            ShardView groups,
+            Epochs epochs,
+            Map<Symptom, Integer> before,
+            ShardView earlier,
+            CatchUp catchUp) {
         Map<Symptom, Integer> lasting = new LinkedHashMap<>(); // The same state leads to the same step in any JVM.
         for (Part part : map.parts()) {
             if (part.number() != GroupContext.HOME) {
                 List<Symptom> found = of(part, groups, earlier);
+                found.addAll(ofProgress(part.number(), groups, catchUp));
                 if (isLost(part, groups, epochs)) {
                     found.add(new Symptom(Kind.MOST_LOST, part.number()));
                 }
                 found.forEach(symptom -> lasting.put(symptom, 1 + before.getOrDefault(symptom, 0)));
             }
         }
+        before.forEach((symptom, looks) -> {
+            if (symptom.kind() == Kind.NODE_AVOIDED && looks < AVOIDED_LOOKS) {
+                lasting.put(symptom, looks + 1);
+            }
+        });
+        for (Part part : map.shards()) {
+            groups.all(part.number()).stream()
+                    // A node that is down gets no replicas anyway, and is welcome when it is back.
+                    .filter(member -> groups.answers(member.getEndpoint()))
+                    .filter(member -> isStuck(lasting, groups, part.number(), member))
+                    .forEach(member -> lasting.put(avoided(member.getEndpoint()), 1));
+        }
         return lasting;
+    }
+
+    private static List<Symptom> ofProgress(int number, ShardView groups, CatchUp catchUp) {
+        List<Symptom> found = new ArrayList<>();
+        for (PeerId member : groups.all(number)) {
+            boolean isLearner = groups.learners(number).contains(member);
+            if (isLearner && catchUp.isBehind(number, member)) {
+                found.add(new Symptom(Kind.REPLICA_BEHIND, number, member));
+            }
+            // A voter whose node is down, or whose store is being reopened, keeps its place.
+            boolean isRunning = groups.replica(member.getEndpoint(), number)
+                    .filter(replica -> replica.problem().isEmpty())
+                    .isPresent();
+            if ((isLearner || isRunning) && catchUp.isStalled(number, member)) {
+                found.add(new Symptom(Kind.REPLICA_STALLED, number, member));
+            }
+        }
+        return found;
     }
 
     private static List<Symptom> of(Part part, ShardView groups, ShardView earlier) {

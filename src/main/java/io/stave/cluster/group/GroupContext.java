@@ -15,6 +15,7 @@ import java.util.concurrent.atomic.AtomicReference;
  * @param self by what name the others in the group know this node
  * @param clock by which the group's keys expire
  * @param snapshots how many were taken to shorten the log
+ * @param snapshotBytes received of snapshots
  * @param damage what the disk has returned damaged of the replica or its snapshot; empty if nothing
  * @param divided called when the group has given slots away, on the thread that applies the log
  */
@@ -28,6 +29,7 @@ public record GroupContext(
         Space space,
         Comparison comparison,
         AtomicLong snapshots,
+        AtomicLong snapshotBytes,
         AtomicReference<String> damage,
         Runnable divided) {
 
@@ -44,6 +46,7 @@ public record GroupContext(
                 new Leadership(self, number),
                 new Space(node.machine()),
                 new Comparison(),
+                new AtomicLong(),
                 new AtomicLong(),
                 new AtomicReference<>(""),
                 divided);

@@ -411,7 +411,16 @@ public final class Member implements AutoCloseable {
     /** Takes a node into the group as one that votes, when it has all data. */
     public CompletableFuture<@Nullable Void> add(PeerId peer) {
         joining.incrementAndGet();
-        return change(done -> node.addPeer(peer, done)).whenComplete((added, failure) -> joining.decrementAndGet());
+        CompletableFuture<@Nullable Void> change = change(done -> node.addPeer(peer, done));
+        if (node.getOptions() instanceof MemberOptions options) {
+            options.limitCatchUp(peer, change);
+        }
+        return change.whenComplete((added, failure) -> joining.decrementAndGet());
+    }
+
+    /** {@return the bytes of snapshots and entries that this replica has received, as a measure of its progress} */
+    public long receivedBytes() {
+        return context.snapshotBytes().get() + entries.appended();
     }
 
     /** Whether a node is being taken in. */

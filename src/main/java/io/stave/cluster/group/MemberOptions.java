@@ -13,6 +13,11 @@ import io.stave.cluster.members.Members;
 import io.stave.cluster.wire.Network;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Supplier;
 
 /** The options of a node of the engine, with the network that its messages take. */
@@ -29,6 +34,9 @@ public final class MemberOptions extends NodeOptions {
 
     /** The engine would have a pool of 80 threads for each group. */
     private static final int CALLBACK_THREADS = 3;
+
+    /** A new voter has had the data as a learner, and lacks only the latest entries. */
+    private static final long CATCH_UP_NANOS = TimeUnit.SECONDS.toNanos(20);
 
     private static final int CONNECT_MILLIS = 500;
 
@@ -49,8 +57,13 @@ public final class MemberOptions extends NodeOptions {
     private final Network network;
     private final Supplier<List<PeerId>> members;
     private final int leaseMillis;
+    private final AtomicLong snapshotBytes;
 
-    private MemberOptions(Network network, Supplier<List<PeerId>> members, int leaseMillis) {
+    /** When the replicas that are being added as voters are given up, by their names. */
+    private final Map<String, Long> catchUpDeadlines = new ConcurrentHashMap<>();
+
+    private MemberOptions(Network network, Supplier<List<PeerId>> members, int leaseMillis, AtomicLong snapshotBytes) {
+        this.snapshotBytes = snapshotBytes;
         this.network = network;
         this.leaseMillis = leaseMillis;
         this.members = members;
@@ -78,7 +91,8 @@ public final class MemberOptions extends NodeOptions {
         // connection ends, and that thread for the engine. Listener keeps their order instead.
         raft.setReplicatorPipeline(false);
         raft.setMaxLogsInMemoryBytes(Network.MOST_QUEUED);
-        MemberOptions options = new MemberOptions(network, members, electionMillis(context) * 9 / 10);
+        MemberOptions options =
+                new MemberOptions(network, members, electionMillis(context) * 9 / 10, context.snapshotBytes());
         options.setRaftOptions(raft);
         options.setSnapshotThrottle(context.node().pace());
         options.setElectionTimeoutMs(ELECTION_MILLIS);
@@ -146,6 +160,29 @@ public final class MemberOptions extends NodeOptions {
         return members.get().stream()
                 .filter(member -> member.getEndpoint().equals(address))
                 .toList();
+    }
+
+    /** Counts a piece of a snapshot. */
+    void received(int bytes) {
+        long unused = snapshotBytes.addAndGet(bytes);
+    }
+
+    /**
+     * Limits the time in which a new voter has to catch up. JRaft waits for as long as it answers heartbeats, and
+     * refuses all other membership changes meanwhile, so after the deadline it is sent none.
+     */
+    void limitCatchUp(PeerId peer, CompletableFuture<?> added) {
+        Long deadline = System.nanoTime() + CATCH_UP_NANOS;
+        if (catchUpDeadlines.putIfAbsent(peer.toString(), deadline) == null) {
+            var unused = added.whenComplete((done, failure) -> catchUpDeadlines.remove(peer.toString()));
+        }
+    }
+
+    boolean isAbandoned(String peer) {
+        Long deadline = catchUpDeadlines.get(peer);
+        long overdue = deadline == null ? 0 : System.nanoTime() - deadline;
+        // Only for a while: a voter that caught up at the last moment may be needed to commit the change.
+        return overdue > 0 && overdue < CATCH_UP_NANOS + CATCH_UP_NANOS / 2;
     }
 
     Network network() {

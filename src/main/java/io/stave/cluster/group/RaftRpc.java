@@ -8,12 +8,15 @@ import com.alipay.sofa.jraft.rpc.InvokeCallback;
 import com.alipay.sofa.jraft.rpc.InvokeContext;
 import com.alipay.sofa.jraft.rpc.RaftRpcFactory;
 import com.alipay.sofa.jraft.rpc.RpcClient;
+import com.alipay.sofa.jraft.rpc.RpcRequests.AppendEntriesRequest;
+import com.alipay.sofa.jraft.rpc.RpcRequests.GetFileResponse;
 import com.alipay.sofa.jraft.rpc.RpcRequests.RequestVoteRequest;
 import com.alipay.sofa.jraft.rpc.RpcServer;
 import com.alipay.sofa.jraft.util.Endpoint;
 import com.alipay.sofa.jraft.util.SPI;
 import com.google.protobuf.Message;
 import io.stave.cluster.wire.Network;
+import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Executor;
@@ -138,8 +141,18 @@ public final class RaftRpc implements RaftRpcFactory {
                         null, new RemotingException("nobody knows yet what " + to + " remembers of this node"));
                 return;
             }
+            if (request instanceof AppendEntriesRequest append && options().isAbandoned(append.getPeerId())) {
+                Executor later = Objects.requireNonNullElse(
+                        callback.executor(), network().workers());
+                // JRaft holds the replicator's lock during this call.
+                later.execute(() -> callback.complete(null, new RemotingException(to + " did not catch up in time")));
+                return;
+            }
             Executor executor = callback.executor();
             network().call(to, (Message) request, millis, (answer, failure) -> {
+                if (answer instanceof GetFileResponse piece) {
+                    options().received(piece.getData().size());
+                }
                 try {
                     if (executor != null) {
                         executor.execute(() -> callback.complete(answer, failure));

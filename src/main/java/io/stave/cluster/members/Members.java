@@ -11,6 +11,7 @@ import io.stave.cluster.node.PeerMemory;
 import io.stave.cluster.node.Run;
 import io.stave.cluster.route.LocalShard;
 import io.stave.cluster.route.ShardState;
+import io.stave.cluster.route.ShardView;
 import io.stave.cluster.route.Shards;
 import io.stave.cluster.route.Supervisor;
 import io.stave.cluster.wire.Control;
@@ -60,6 +61,7 @@ public final class Members implements AutoCloseable {
     private final Shards shards;
     private final Supervisor supervisor;
     private final OwnGroups groups;
+    private final OwnProgress progress;
     private final OwnReport report;
     private final MemberList list;
     private final Network network;
@@ -94,7 +96,8 @@ public final class Members implements AutoCloseable {
         this.control = control;
         this.supervisor = shards.home().supervisor();
         this.groups = new OwnGroups(shards);
-        this.report = new OwnReport(shards, membership, network);
+        this.progress = new OwnProgress(self.getEndpoint());
+        this.report = new OwnReport(shards, membership, network, progress);
         this.list = new MemberList(context, this::votes);
         this.network = network;
         this.memory = new PeerMemory(context.root(), self.toString(), run, this::logs);
@@ -180,7 +183,14 @@ public final class Members implements AutoCloseable {
         groups.look(peers);
         own = here();
         shards.near(near());
-        shards.replicas(replicas());
+        Map<Endpoint, List<ShardState>> replicas = replicas();
+        shards.replicas(replicas);
+        progress.observe(ShardView.of(member, replicas));
+    }
+
+    /** {@return which replica on this node fails to catch up; null if none does} */
+    public @Nullable String stall() {
+        return progress.stall();
     }
 
     private void checkClocks(List<PeerId> all) {

@@ -13,6 +13,7 @@ import io.stave.cluster.wire.Fields;
 import io.stave.cluster.wire.Network;
 import io.stave.service.MemberState;
 import io.stave.service.MemberState.Participation;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -24,6 +25,7 @@ final class OwnReport {
     private final Supervisor supervisor;
     private final Membership membership;
     private final Network network;
+    private final OwnProgress progress;
 
     private volatile String http = "";
     private volatile String redis = "";
@@ -31,7 +33,8 @@ final class OwnReport {
     private volatile int weight = 1;
     private volatile long usedBytes;
 
-    OwnReport(Shards shards, Membership membership, Network network) {
+    OwnReport(Shards shards, Membership membership, Network network, OwnProgress progress) {
+        this.progress = progress;
         this.network = network;
         this.context = shards.home().context();
         this.shards = shards;
@@ -118,7 +121,9 @@ final class OwnReport {
                 context.node().handOffs().store().refusedCount(),
                 context.node().region(),
                 votes,
-                network.slowLinks(),
+                Stream.of(network.slowLinks(), progress.stall())
+                        .filter(warning -> warning != null && !warning.isEmpty())
+                        .collect(Collectors.joining("; ")),
                 supervisor.problem().isEmpty() && !membership.isOut() ? Participation.ACTIVE : Participation.STOPPED);
     }
 }

@@ -76,7 +76,8 @@ public final class Rejoining {
             Control control = new Control(network);
             List<CompletableFuture<String>> answers = others.stream()
                     .map(other -> {
-                        Struct asked = Forms.addTo(PeerMemory.add(Membership.introduce(node), memory.tell(other.toString())));
+                        Struct asked =
+                                Forms.addTo(PeerMemory.add(Membership.introduce(node), memory.tell(other.toString())));
                         return control.ask(other.getEndpoint(), Members.STATE, asked)
                                 .thenApply(said -> memory.forgotten(other.toString(), PeerMemory.of(said)))
                                 .exceptionally(failure -> "")

@@ -348,9 +348,10 @@ public final class LeaderClient {
         if (renewal == null) {
             return CompletableFuture.completedFuture(late);
         }
-        return renew(renewal, sent).handle((whole, failure) -> whole != null
-                ? Answer.of(whole)
-                : Answer.refused(Proposal.mayHaveExpired("its reply was delayed")));
+        return renew(renewal, sent)
+                .handle((whole, failure) -> whole != null
+                        ? Answer.of(whole)
+                        : Answer.refused(Proposal.mayHaveExpired("its reply was delayed")));
     }
 
     /** Completes with null, or fails, if a key may have expired. */

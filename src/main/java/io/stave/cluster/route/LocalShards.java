@@ -93,7 +93,7 @@ public final class LocalShards implements AutoCloseable {
 
         Struct encode(int number) {
             boolean isLost = isDamaged || !problem.isEmpty() && System.nanoTime() - since > PATIENCE_NANOS;
-            return Fields.of("number", number, "name", name, "problem", problem, "stopped", isLost);
+            return Fields.of("number", number, "name", name, "problem", problem, "stopped", isLost, "received", 0);
         }
     }
 

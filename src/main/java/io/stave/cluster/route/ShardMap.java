@@ -8,6 +8,7 @@ import io.stave.cluster.node.NodeFile;
 import io.stave.cluster.wire.Fields;
 import io.stave.replica.Replica;
 import io.stave.service.Key;
+import io.stave.service.ShardInfo;
 import io.stave.service.Slots;
 import io.stave.service.Value;
 import java.util.ArrayList;
@@ -32,7 +33,7 @@ public record ShardMap(long version, int next, int wanted, List<Part> parts, Lis
     public static final Key KEY = Key.ofServers("shards");
 
     /** How many nodes have the data of a shard, if there are so many. */
-    public static final int REPLICAS = 3;
+    public static final int REPLICAS = ShardInfo.REPLICAS;
 
     /**
      * A group of replicas.

@@ -26,6 +26,7 @@ import java.util.List;
  * @param problem what keeps it from its work, or is damaged; empty if nothing
  * @param stopped whether its data is not to be trusted, so that it has to be replaced
  * @param compared what the last comparison has found
+ * @param received bytes of snapshots and entries since it was opened; {@link #UNKNOWN} if its release does not say
  */
 public record ShardState(
         int number,
@@ -41,7 +42,10 @@ public record ShardState(
         long bytes,
         String problem,
         boolean stopped,
-        Result compared) {
+        Result compared,
+        long received) {
+
+    public static final long UNKNOWN = -1;
 
     public static Struct encode(LocalShard shard) {
         Member member = shard.member();
@@ -59,6 +63,7 @@ public record ShardState(
                 "applied", member.applied(),
                 "slots", member.replica().slots().count(),
                 "bytes", shard.bytes(),
+                "received", member.receivedBytes(),
                 "problem", problem(shard),
                 "stopped", shard.supervisor().isStopped(),
                 "digestAt", compared.index(),
@@ -106,7 +111,8 @@ public record ShardState(
                         Fields.number(one, "bytes"),
                         Fields.text(one, "problem"),
                         Fields.isTrue(one, "stopped"),
-                        new Result(Fields.number(one, "digestAt"), Fields.text(one, "digest"))))
+                        new Result(Fields.number(one, "digestAt"), Fields.text(one, "digest")),
+                        one.containsFields("received") ? Fields.number(one, "received") : UNKNOWN))
                 .toList();
     }
 }

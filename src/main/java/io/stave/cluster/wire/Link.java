@@ -99,7 +99,8 @@ public final class Link extends SimpleChannelInboundHandler<ByteBuf> {
 
     private static final int TICK_MILLIS = 500;
 
-    private static final PingRequest PING = PingRequest.newBuilder().setSendTimestamp(0).build();
+    private static final PingRequest PING =
+            PingRequest.newBuilder().setSendTimestamp(0).build();
 
     private final Endpoint to;
     private final Lane lane;

@@ -274,7 +274,8 @@ public final class Listener implements RpcServer {
 
         private boolean isRefused(String sender) {
             PeerId peer = network.refusals().isEmpty() ? null : PeerId.parsePeer(sender);
-            return peer != null && !network.refusals().reason(peer.getEndpoint()).isEmpty();
+            return peer != null
+                    && !network.refusals().reason(peer.getEndpoint()).isEmpty();
         }
 
         private boolean isIntroduced(String candidate) {

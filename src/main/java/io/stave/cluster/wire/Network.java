@@ -100,7 +100,9 @@ public final class Network implements AutoCloseable {
     /** A transfer counts as stalled after this time without progress. */
     private static final long SENDING_NANOS = TimeUnit.SECONDS.toNanos(2);
 
-    /** Longer than an election timeout: a leader whose heartbeats arrive, but whose entries do not, has to step down. */
+    /**
+     * Longer than an election timeout: a leader whose heartbeats arrive, but whose entries do not, has to step down.
+     */
     private static final long NO_HEARTBEATS_NANOS = TimeUnit.SECONDS.toNanos(2);
 
     private static final int MOST_FLUSHED_TOGETHER = 256;
@@ -158,7 +160,8 @@ public final class Network implements AutoCloseable {
         asServer = next.forServer();
         asClient = next.forClient();
         identity = next;
-        List<Link> former = Stream.concat(links.values().stream(), dataLinks.values().stream()).toList();
+        List<Link> former = Stream.concat(links.values().stream(), dataLinks.values().stream())
+                .toList();
         links.clear();
         dataLinks.clear();
         var unused = timer.newTimeout(
@@ -520,11 +523,7 @@ public final class Network implements AutoCloseable {
 
     /** Has a handler given whole frames from now on. */
     static void decodeFrames(ChannelHandlerContext handler, int longest, Inflow.Progress progress) {
-        var unused = handler.pipeline()
-                .addBefore(
-                        handler.name(),
-                        null,
-                        new Inflow(longest, progress));
+        var unused = handler.pipeline().addBefore(handler.name(), null, new Inflow(longest, progress));
     }
 
     /** Whether both ends of a connection know times and addresses, when their handshake is done. */

@@ -8,6 +8,7 @@ import io.stave.cluster.control.ClusterState.Joining;
 import io.stave.cluster.group.Comparison.Result;
 import io.stave.cluster.group.Forms;
 import io.stave.cluster.group.GroupContext;
+import io.stave.cluster.members.CatchUp;
 import io.stave.cluster.members.Report;
 import io.stave.cluster.node.Epochs;
 import io.stave.cluster.route.LocalShards;
@@ -36,6 +37,7 @@ final class ClusterModel {
     private static final class Replica {
         private final PeerId name;
         private long applied;
+        private long received;
         private boolean stopped;
 
         Replica(PeerId name, long applied) {
@@ -72,8 +74,11 @@ final class ClusterModel {
     /** The nodes of the first release. */
     final Set<PeerId> old = new HashSet<>();
 
-    /** Whether empty replicas get data. */
+    /** Whether the transfers to empty replicas finish. */
     boolean copies = true;
+
+    /** Nodes whose replicas apply nothing, with the bytes that each receives per second. */
+    final Map<Endpoint, Long> stuck = new HashMap<>();
 
     long bytes;
     long writes;
@@ -82,6 +87,7 @@ final class ClusterModel {
     private final Map<Endpoint, Map<Integer, Replica>> replicas = new HashMap<>();
     private Map<Symptom, Integer> lasting = Map.of();
     private ShardView earlier = new ShardView(List.of(), List.of(), Map.of());
+    private final CatchUp catchUp = new CatchUp();
     private int names = 100;
 
     /** A cluster of so many nodes, which all vote. */
@@ -124,7 +130,8 @@ final class ClusterModel {
                 bytes,
                 "",
                 replica.stopped,
-                new Result(0, ""));
+                new Result(0, ""),
+                replica.received);
     }
 
     private ShardView view() {
@@ -159,11 +166,21 @@ final class ClusterModel {
             Stream.concat(group.voters.stream(), group.learners.stream())
                     .filter(member -> group.leader != null && answers(member))
                     .map(member -> replicas.get(member.getEndpoint()).get(number))
-                    .filter(replica -> replica != null && (copies || replica.applied > 0))
-                    .forEach(replica -> replica.applied = group.written);
+                    .filter(replica -> replica != null)
+                    .forEach(replica -> {
+                        Long rate = stuck.get(replica.name.getEndpoint());
+                        if (!copies && replica.applied == 0) {
+                            replica.received += 1 << 20;
+                        } else if (rate == null) {
+                            replica.applied = group.written;
+                        } else {
+                            replica.received += rate;
+                        }
+                    });
         });
         ShardView now = view();
-        lasting = Symptom.count(map, now, epochs, lasting, earlier);
+        catchUp.observe(now);
+        lasting = Symptom.count(map, now, epochs, lasting, earlier, catchUp);
         earlier = now;
     }
 

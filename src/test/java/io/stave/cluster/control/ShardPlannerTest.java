@@ -98,6 +98,79 @@ class ShardPlannerTest {
         assertEquals(nodes(1, 2, 3), nodes(cluster.voters(2)));
     }
 
+    private void run(ClusterModel cluster, int seconds) {
+        for (int second = 0; second < seconds; second++) {
+            cluster.pass();
+            Step step = planner.next(cluster.state());
+            if (step != null) {
+                cluster.take(step);
+            }
+        }
+    }
+
+    /** Node 5 has joined and receives this many bytes per second; node 4 is lost and being removed. */
+    private ClusterModel withSlowNewNode(long rate) {
+        ClusterModel cluster = divided(4, 4);
+        cluster.voters.add(node(5));
+        cluster.stuck.put(node(5).getEndpoint(), rate);
+        run(cluster, 10);
+        cluster.silent.add(node(4));
+        cluster.map = cluster.map.leaving(List.of(node(4).toString()));
+        return cluster;
+    }
+
+    @Test
+    void stuckReplicaIsPlacedElsewhereAndItsNodeIsTriedAgainLater() {
+        ClusterModel cluster = withSlowNewNode(125_000);
+        run(cluster, 90);
+        for (Part part : cluster.map.shards()) {
+            assertEquals(nodes(1, 2, 3), nodes(cluster.voters(part.number())));
+            assertEquals(List.of(), cluster.learners(part.number()));
+        }
+        assertFalse(cluster.voters.contains(node(4)));
+        cluster.stuck.clear();
+        run(cluster, Symptom.AVOIDED_LOOKS + 60);
+        assertTrue(cluster.map.shards().stream()
+                .anyMatch(part -> nodes(part.members()).containsAll(nodes(5))));
+    }
+
+    @Test
+    void replicaThatMakesProgressIsKept() {
+        ClusterModel cluster = withSlowNewNode(1_000_000);
+        run(cluster, 600);
+        assertTrue(cluster.map.shards().stream()
+                .anyMatch(part -> nodes(cluster.learners(part.number())).equals(nodes(5))));
+    }
+
+    @Test
+    void stuckVoterIsReplacedOnlyIfAnotherNodeIsFree() {
+        for (int count = 3; count <= 4; count++) {
+            ClusterModel cluster = divided(count, 1);
+            PeerId voter = cluster.voters(2).stream()
+                    .filter(one -> !cluster.leads().containsKey(one.getEndpoint()))
+                    .findFirst()
+                    .orElseThrow();
+            cluster.writes = 1;
+            cluster.stuck.put(voter.getEndpoint(), 0L);
+            run(cluster, 200);
+            assertEquals(3, cluster.voters(2).size());
+            assertEquals(count == 3, cluster.voters(2).contains(voter));
+        }
+    }
+
+    @Test
+    void nodeThatCannotCreateReplicasIsAvoided() {
+        ClusterModel cluster = divided(3, 4);
+        cluster.voters.add(node(4));
+        Planners planners = new Planners();
+        for (int second = 0; second < 30; second++) {
+            cluster.pass();
+            Step step = planners.next(cluster.state());
+            assertTrue(step == null || step instanceof ShardStep.Host, "" + step);
+        }
+        assertTrue(planners.lasting().containsKey(Symptom.avoided(node(4).getEndpoint())));
+    }
+
     /** It may come back, and what it has need not be copied. */
     @Test
     void aNodeThatIsDownKeepsItsReplicas() {

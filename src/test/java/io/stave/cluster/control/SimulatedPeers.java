@@ -129,7 +129,8 @@ final class SimulatedPeers {
                     node.simulation.checks.bytes(replica.group),
                     "",
                     replica.stopped,
-                    NOTHING));
+                    NOTHING,
+                    0));
         }
         return states;
     }

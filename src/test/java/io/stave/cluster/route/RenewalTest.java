@@ -101,7 +101,8 @@ class RenewalTest {
                 List.of(new SetExpiry(key(2), MINUTE, SetExpiry.When.ALWAYS)),
                 second.transaction().commands());
         Outcome whole = second.outcome(List.of(Result.received(Status.DONE, null, 0, 9)));
-        assertEquals(List.of(1L, 9L), whole.results().stream().map(Result::version).toList());
+        assertEquals(
+                List.of(1L, 9L), whole.results().stream().map(Result::version).toList());
         assertTrue(second.withoutSuperseded(absent(0), 300).isEmpty(), "it was deleted");
     }
 
