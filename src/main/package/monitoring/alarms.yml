@@ -80,6 +80,12 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: "Nobody leads {{ $value }} shards, as {{ $labels.instance }} sees it: 'stave cluster status' names them."
+      - alert: StaveShardUnderReplicated
+        expr: stave_cluster_underreplicated_shards > 0
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $value }} shards lack a working replica, as {{ $labels.instance }} sees it: 'stave cluster status' names them."
       - alert: StaveNodeStopped
         expr: stave_cluster_takes_part == 0
         for: 1m

@@ -73,6 +73,7 @@ class MonitoringTest {
             Map.entry("StaveBackupLate", Map.of("stave_backup_age_seconds", "7201")),
             Map.entry("StaveNoLeader", Map.of("stave_cluster_leads", "0")),
             Map.entry("StaveShardWithoutLeader", Map.of("stave_cluster_unled_shards", "1")),
+            Map.entry("StaveShardUnderReplicated", Map.of("stave_cluster_underreplicated_shards", "1")),
             Map.entry("StaveNodeStopped", Map.of("stave_cluster_takes_part", "0")),
             Map.entry("StaveDataDiffers", Map.of("stave_cluster_different_members", "1")),
             Map.entry("StaveNodeMissing", Map.of("stave_cluster_answering_members", "0")),

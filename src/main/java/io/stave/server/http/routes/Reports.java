@@ -3,6 +3,7 @@ package io.stave.server.http.routes;
 import com.fasterxml.jackson.core.JsonGenerator;
 import io.stave.DiskRoom;
 import io.stave.Stats;
+import io.stave.StaveException;
 import io.stave.StoreHealth;
 import io.stave.cli.common.Json;
 import io.stave.server.common.Grant;
@@ -12,6 +13,7 @@ import io.stave.server.http.exchange.Exchange;
 import io.stave.service.KeyValueService.Consistency;
 import io.stave.service.MemberState;
 import io.stave.service.Namespace;
+import io.stave.service.ServiceException;
 import io.stave.service.ShardInfo;
 import io.vertx.core.Vertx;
 import io.vertx.core.http.HttpHeaders;
@@ -56,7 +58,11 @@ public final class Reports {
     public void ready(Exchange exchange) {
         reasonsToWait(exchange, reasons -> {
             if (reasons.isEmpty()) {
-                exchange.send(200, TEXT, "ready\n".getBytes(StandardCharsets.US_ASCII));
+                if (shared.service().isDivided()) {
+                    elsewhere(exchange, this::underReplicated, note -> sendReady(exchange, note));
+                } else {
+                    sendReady(exchange, "");
+                }
                 return;
             }
             exchange.json(503, json -> {
@@ -66,6 +72,21 @@ public final class Reports {
                 Json.value(reasons, json);
             });
         });
+    }
+
+    private static void sendReady(Exchange exchange, String note) {
+        String body = note.isEmpty() ? "ready\n" : "ready\n" + note + "\n";
+        exchange.send(200, TEXT, body.getBytes(StandardCharsets.US_ASCII));
+    }
+
+    /** Not a reason to be unready: the loss of one node would take all others out of the load balancer. */
+    private String underReplicated() {
+        try {
+            return ShardInfo.describeUnderReplicated(
+                    shared.service().members(), shared.service().shardList());
+        } catch (StaveException | ServiceException e) {
+            return ""; // A replica is being reopened.
+        }
     }
 
     /** Gives all figures to Prometheus. */
@@ -112,6 +133,10 @@ public final class Reports {
                         Json.value(merges(state.stats), json);
                         if (!state.members.isEmpty()) {
                             json.writeNumberField("spare_nodes", ShardInfo.spare(state.members, state.shards));
+                            json.writeNumberField(
+                                    "underreplicated_shards",
+                                    ShardInfo.underReplicated(state.members, state.shards)
+                                            .size());
                             json.writeArrayFieldStart("cluster");
                             for (MemberState member : state.members) {
                                 write(member, json);
@@ -135,6 +160,8 @@ public final class Reports {
         json.writeStringField("region", member.region());
         json.writeBooleanField("votes", member.votes());
         json.writeStringField("problem", member.problem());
+        json.writeStringField("warning", member.warning());
+        json.writeStringField("participation", member.participation().name().toLowerCase(Locale.ROOT));
         json.writeNumberField("term", member.term());
         json.writeNumberField("applied", member.applied());
         json.writeNumberField("behind", member.behind());
@@ -230,6 +257,13 @@ public final class Reports {
                         + " shards, and requests for their keys wait until more of their nodes are up:"
                         + " 'stave cluster status' names them");
             }
+            String underReplicated = ShardInfo.describeUnderReplicated(members, shards);
+            if (!underReplicated.isEmpty()) {
+                problems.add(underReplicated);
+            }
+            members.stream()
+                    .filter(member -> !member.warning().isEmpty())
+                    .forEach(member -> problems.add(member.node() + ": " + member.warning()));
             return problems;
         }
     }
