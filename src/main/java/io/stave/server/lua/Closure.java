@@ -27,8 +27,9 @@ final class Closure extends Function {
     }
 
     void measure(Memory memory) {
+        memory.add(code);
         for (Cell cell : outer) {
-            memory.add(cell.value);
+            memory.add(cell);
         }
     }
 
@@ -58,6 +59,7 @@ final class Closure extends Function {
     }
 
     private Frame frame(Run run, Object[] arguments) {
+        run.allocate(Integer.BYTES * ((long) code.locals + arguments.length));
         int count = code.parameters.length;
         boolean takesMore = code.takesMore && arguments.length > count;
         Frame frame = new Frame(

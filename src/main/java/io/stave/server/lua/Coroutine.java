@@ -11,6 +11,9 @@ public final class Coroutine {
     /** So many may have begun, and not ended. */
     private static final int MOST = 16;
 
+    /** Approximate heap size of a coroutine that has not started; no library function returns a larger handle. */
+    static final int BYTES = 256;
+
     private static final Object[] END = {};
 
     /** What the other side is told: values, or how it has ended. */
@@ -23,6 +26,9 @@ public final class Coroutine {
     private String status = "suspended";
     private boolean begun;
     private @Nullable Frame top;
+
+    /** The frame that waits for this coroutine, kept here so that it is measured. */
+    private @Nullable Frame resumer;
 
     private Coroutine(Run run, Function function) {
         this.run = run;
@@ -74,7 +80,7 @@ public final class Coroutine {
                     LuaString.of("cannot resume " + (status.equals("dead") ? "dead" : "non-suspended") + " coroutine"));
         }
         Coroutine before = run.coroutine;
-        Frame above = run.top;
+        resumer = run.top;
         if (before != null) {
             before.status = "normal";
         }
@@ -99,7 +105,8 @@ public final class Coroutine {
             throw new StoppedException("the script was interrupted");
         } finally {
             run.coroutine = before;
-            run.top = above;
+            run.top = resumer;
+            resumer = null;
             if (before != null) {
                 before.status = "running";
             }
@@ -162,13 +169,6 @@ public final class Coroutine {
             in.put(END);
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
-        }
-    }
-
-    void measure(Memory memory) {
-        memory.add(function);
-        for (Frame frame = top; frame != null; frame = frame.caller) {
-            frame.measure(memory);
         }
     }
 

@@ -42,21 +42,26 @@ abstract class Expression {
         if (count == 0) {
             return Function.NOTHING;
         }
+        frame.run.allocate((long) Integer.BYTES * count);
         if (!all[count - 1].hasMany()) {
             Object[] values = new Object[count];
+            frame.hold(values);
             for (int i = 0; i < count; i++) {
                 values[i] = all[i].value(frame);
             }
+            frame.drop();
             return values;
         }
         if (count == 1) {
             return all[0].values(frame);
         }
         Object[] first = new Object[count - 1];
+        frame.hold(first);
         for (int i = 0; i < count - 1; i++) {
             first[i] = all[i].value(frame);
         }
         Object[] last = all[count - 1].values(frame);
+        frame.drop();
         Object[] values = Arrays.copyOf(first, count - 1 + last.length);
         System.arraycopy(last, 0, values, count - 1, last.length);
         return values;
@@ -227,7 +232,9 @@ abstract class Expression {
         @Override
         Object value(Frame frame) {
             Object table = of.value(frame);
+            frame.hold(table);
             Object wanted = key.value(frame);
+            frame.drop();
             if (table instanceof Table found) {
                 Object value = found.get(wanted);
                 if (value != NIL || found.metatable() == null) {
@@ -281,12 +288,18 @@ abstract class Expression {
             Object called = prepare(frame);
             Object[] with = frame.arguments;
             frame.arguments = Function.NOTHING;
-            return frame.run.call(called, with);
+            frame.hold(called);
+            frame.hold(with);
+            Object[] results = frame.run.call(called, with);
+            frame.drop();
+            frame.drop();
+            return results;
         }
 
         /** Finds out what is to be called, and with which arguments, which the frame then has. */
         Object prepare(Frame frame) {
             Object called = function.value(frame);
+            frame.hold(called);
             Object[] with;
             if (method == null) {
                 with = values(frame, arguments);
@@ -294,8 +307,11 @@ abstract class Expression {
                 frame.line = line;
                 Object self = called;
                 called = Operators.index(frame.run, self, method, function.name());
+                frame.hold(called);
                 with = Function.prepend(self, values(frame, arguments));
+                frame.drop();
             }
+            frame.drop();
             frame.line = line;
             if (!(called instanceof Function) && Operators.metamethod(called, Operators.CALL) == NIL) {
                 String name = method == null ? function.name() : "method '" + method + "' ";
@@ -346,13 +362,17 @@ abstract class Expression {
             }
             Table table = new Table();
             Object[] inOrder = new Object[numbered];
+            frame.hold(table);
+            frame.hold(inOrder);
             int count = 0;
             for (int i = 0; i < values.length; i++) {
                 Expression key = keys[i];
                 if (key != null) {
                     Object at = key.value(frame);
                     frame.line = line;
+                    frame.hold(at);
                     table.set(Operators.key(frame.run, at), values[i].value(frame));
+                    frame.drop();
                 } else if (i == values.length - 1 && values[i].hasMany()) {
                     Object[] last = values[i].values(frame);
                     frame.run.allocate((long) Table.ENTRY_BYTES * last.length);
@@ -365,6 +385,8 @@ abstract class Expression {
             for (int i = inOrder.length; i > 0; i--) { // the last first, for a nil may be among them
                 table.set(i, inOrder[i - 1]);
             }
+            frame.drop();
+            frame.drop();
             return table;
         }
     }
@@ -463,7 +485,9 @@ abstract class Expression {
         @Override
         final Object value(Frame frame) {
             Object a = left.value(frame);
+            frame.hold(a);
             Object b = right.value(frame);
+            frame.drop();
             frame.line = line;
             return of(frame, a, b);
         }

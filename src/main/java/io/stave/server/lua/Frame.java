@@ -1,5 +1,6 @@
 package io.stave.server.lua;
 
+import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
 /** A call of a function of a script. */
@@ -22,6 +23,9 @@ final class Frame {
 
     Object[] arguments = Function.NOTHING;
 
+    private Object[] temporaries = Function.NOTHING;
+    private int depth;
+
     Frame(Run run, Closure function, int locals, Object[] more) {
         this.run = run;
         this.function = function;
@@ -31,15 +35,16 @@ final class Frame {
         this.line = function.line();
     }
 
-    void measure(Memory memory) {
-        memory.add(function);
-        for (Object local : locals) {
-            if (local != null) {
-                memory.add(local);
-            }
+    /** Keeps an intermediate result visible to memory measurement until {@link #drop}. An error discards the frame. */
+    void hold(Object value) {
+        if (depth == temporaries.length) {
+            temporaries = Arrays.copyOf(temporaries, 2 * depth + 4);
         }
-        for (Object value : more) {
-            memory.add(value);
-        }
+        temporaries[depth++] = value;
+    }
+
+    /** Releases the intermediate result that was held last. */
+    void drop() {
+        temporaries[--depth] = Nil.NIL;
     }
 }

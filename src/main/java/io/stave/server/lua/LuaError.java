@@ -16,10 +16,15 @@ public final class LuaError extends RuntimeException {
      * @param source the name of the code that was running
      */
     LuaError(Object value, String source, int line) {
-        super(value instanceof LuaString text ? text.toString() : Operators.type(value), null, false, false);
+        super(describe(value), null, false, false);
         this.value = value;
         this.source = source;
         this.line = line;
+    }
+
+    private static String describe(Object value) {
+        LuaString text = Operators.toText(value);
+        return text != null ? text.toString() : value instanceof Boolean ? value.toString() : Operators.type(value);
     }
 
     public Object value() {

@@ -31,6 +31,9 @@ public final class Numbers {
         }
         boolean isNegative = text.startsWith("-");
         String digits = isNegative || text.startsWith("+") ? text.substring(1) : text;
+        if (digits.equalsIgnoreCase("inf") || digits.equalsIgnoreCase("infinity")) {
+            return isNegative ? Double.NEGATIVE_INFINITY : Double.POSITIVE_INFINITY;
+        }
         if (digits.startsWith("0x") || digits.startsWith("0X")) {
             Double number = parse(digits.substring(2), 16);
             return number == null || !isNegative ? number : (Double) (-number);

@@ -148,21 +148,25 @@ public class Run {
     /** Calls a function of a library, which has built nothing more when it has returned. */
     final Object[] callNative(Function.Body body, Arguments arguments) {
         long before = building;
+        Object[] results;
         try {
-            return body.call(this, arguments);
+            results = body.call(this, arguments);
         } finally {
             building = before;
         }
+        // Every call is charged, so that a function which declares nothing still leads to a measurement.
+        allocate(Coroutine.BYTES);
+        return results;
     }
 
     /** Counts all that functions under way refer to. */
     void measure(Memory into) {
         into.add(building + bytesHeld());
         into.add(globals);
-        for (Frame frame = top; frame != null; frame = frame.caller) {
-            frame.measure(into);
+        if (top != null) {
+            into.add(top);
         }
-        coroutines.forEach(coroutine -> coroutine.measure(into));
+        coroutines.forEach(into::add);
     }
 
     /** Calls a function, or what its metatable has for that. */
@@ -223,6 +227,7 @@ public class Run {
 
     /** {@return an error that scripts catch as this value} */
     public final LuaError raise(Object value) {
+        allocate(value instanceof LuaString text ? text.length() : 0);
         Frame at = top;
         return new LuaError(value, at == null ? "" : at.function.source(), at == null ? 0 : at.line);
     }

@@ -126,6 +126,7 @@ abstract class Statement {
             }
             // Where the values go is found out before any of them changes.
             Object[] places = new Object[2 * targets.length];
+            frame.hold(places);
             for (int i = 0; i < targets.length; i++) {
                 if (targets[i] instanceof Index index) {
                     places[2 * i] = index.of.value(frame);
@@ -133,6 +134,7 @@ abstract class Statement {
                 }
             }
             Object[] found = Expression.values(frame, values);
+            frame.hold(found);
             for (int i = targets.length - 1; i >= 0; i--) {
                 Object value = i < found.length ? found[i] : NIL;
                 if (targets[i] instanceof Index index) {
@@ -141,6 +143,8 @@ abstract class Statement {
                     ((Assignable) targets[i]).set(frame, value);
                 }
             }
+            frame.drop();
+            frame.drop();
             return null;
         }
     }
@@ -275,6 +279,13 @@ abstract class Statement {
         @Nullable
         Object run(Frame frame) {
             Object[] found = Expression.values(frame, iterator);
+            frame.hold(found);
+            Object ended = iterate(frame, found);
+            frame.drop();
+            return ended;
+        }
+
+        private @Nullable Object iterate(Frame frame, Object[] found) {
             Object function = found.length > 0 ? found[0] : NIL;
             Object state = found.length > 1 ? found[1] : NIL;
             Object control = found.length > 2 ? found[2] : NIL;

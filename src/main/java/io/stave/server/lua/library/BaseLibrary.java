@@ -79,8 +79,9 @@ public final class BaseLibrary {
         });
         Function.add(globals, "error", (run, with) -> {
             Object value = with.get(1);
-            String where = value instanceof LuaString ? run.where(with.integer(2, 1)) : "";
-            throw run.raise(where.isEmpty() ? value : StringLibrary.join(LuaString.of(where), (LuaString) value));
+            LuaString text = Operators.toText(value);
+            String where = text == null ? "" : run.where(with.integer(2, 1));
+            throw run.raise(text == null || where.isEmpty() ? value : StringLibrary.join(LuaString.of(where), text));
         });
         Function.add(globals, "collectgarbage", (run, with) -> Function.values(0.0));
         Function.add(globals, "gcinfo", (run, with) -> Function.values(0.0));

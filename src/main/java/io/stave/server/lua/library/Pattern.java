@@ -309,11 +309,13 @@ final class Pattern {
             if (index != 0) {
                 throw run.error("invalid capture index");
             }
+            run.allocate(to - from);
             return text.part(from, to);
         }
         if (lengths[index] == OPEN) {
             throw run.error("unfinished capture");
         }
+        run.allocate(Math.max(0, lengths[index]));
         return lengths[index] == PLACE
                 ? (Object) (double) (starts[index] + 1)
                 : text.part(starts[index], starts[index] + lengths[index]);

@@ -170,6 +170,38 @@ class LuaTest {
     }
 
     @Test
+    void valuesHeldByHandlesAndUnfinishedExpressionsCount() {
+        List<String> scripts = new ArrayList<>();
+        for (String handle : List.of(
+                "coroutine.create(function() return v end)",
+                "coroutine.wrap(function() return v end)",
+                "v:gmatch('x')",
+                "loadstring('return [[' .. v .. ']]')")) {
+            scripts.add("local t = {} for i = 1, 1000 do local v = s .. i t[i] = " + handle + " end");
+        }
+        for (String body : List.of(
+                "return (s .. n) == f(n + 1)",
+                "return {s .. n, f(n + 1)}",
+                "return {a = s .. n, b = f(n + 1)}",
+                "type(s .. n, f(n + 1))",
+                "for _ in (s .. n):gmatch('x') do f(n + 1) break end")) {
+            scripts.add("local function f(n) if n < 1000 then " + body + " end end f(1)");
+        }
+        for (String script : scripts) {
+            assertTrue(
+                    stopped("local s = ('x'):rep(2e4) " + script, 60_000, 4 << 20)
+                            .contains("memory"),
+                    script);
+        }
+    }
+
+    @Test
+    void numericErrorsAndInfinityKeepTheirValues() {
+        assertEquals("s:1: 429", run("return select(2, pcall(function() error(429) end))"));
+        assertEquals("-inf", run("return tonumber(tostring(-math.huge))"));
+    }
+
+    @Test
     void garbageDoesNotCount() {
         assertEquals(
                 "done", run("for i = 1, 2e4 do local s = ('x'):rep(10000) .. i local t = {s, s} end return 'done'"));
