@@ -4,13 +4,20 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What has happened to the keys of a namespace behind some point, in the order in which it did.
+ * One page of the change feed of a namespace, in version order.
  *
- * @param changes the last change of each key, or several; none if nothing has changed in time
- * @param cursor where to go on: text that only the service understands
- * @param more whether there are others already. Until then a batch may be cut in two
+ * @param changes the last change of each key, and perhaps earlier ones; empty if the wait timed out
+ * @param cursor opaque position from which to continue
+ * @param more whether further changes are available now; until it is false, a batch may be incomplete
+ * @param lagMillis 0 if the feed had every write acknowledged before the request; otherwise an upper bound on how long
+ *     it may have been missing writes, as on a node that is cut off from a leader
  */
-public record ChangedKeys(List<ChangedKey> changes, String cursor, boolean more) {
+public record ChangedKeys(List<ChangedKey> changes, String cursor, boolean more, long lagMillis) {
+
+    /** A page of a feed that is up to date. */
+    public ChangedKeys(List<ChangedKey> changes, String cursor, boolean more) {
+        this(changes, cursor, more, 0);
+    }
 
     /**
      * What was done to a key.

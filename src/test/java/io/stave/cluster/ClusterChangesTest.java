@@ -140,6 +140,34 @@ class ClusterChangesTest extends TestNodes {
     }
 
     @Test
+    void pollHasEveryAcknowledgedWriteOrReportsItsLag() throws Exception {
+        beginAnew();
+        grow(3);
+        awaitForms();
+        String cursor = ask(0, "", null, 0).join().cursor();
+        int confirmed = 0;
+        for (int i = 0; confirmed < 30; i++) {
+            long version = put(i % 3, "polled" + i);
+            ChangedKeys page = ask((i + i / 3) % 3, "polled" + i, cursor, 0).join();
+            if (page.lagMillis() == 0 && !page.more()) {
+                assertEquals(
+                        List.of(version),
+                        page.changes().stream().map(ChangedKey::version).toList());
+                confirmed++;
+            }
+            cursor = page.cursor();
+        }
+
+        nodes.remove(2).close();
+        nodes.remove(1).close();
+        String last = cursor;
+        until(() -> ask(0, "", last, 0).join().lagMillis() > 0);
+        assertTrue(ask(0, "silent", last, 300).join().lagMillis() >= 300);
+        nodes.add(open(1));
+        until(() -> ask(0, "", last, 0).join().lagMillis() == 0);
+    }
+
+    @Test
     void cursorOfAServerHoldsWhenItHasBecomeACluster(@TempDir Path temporary) throws Exception {
         Path alone = Files.createDirectory(temporary.resolve("data")); // A node writes a note beside it.
         String cursor;

@@ -45,6 +45,12 @@ public final class ShardFeed implements Watchers.Source {
     /** Other nodes answer within three seconds, or are taken for lost. */
     private static final int WAIT_MILLIS = 2_000;
 
+    /** How long a request waits for a shard's leader before it is served with a lag. */
+    private static final int CATCH_UP_MILLIS = 2_000;
+
+    /** The same for a shard that is already known to lag, so that it does not hold up the changes of other shards. */
+    private static final int LAGGING_CATCH_UP_MILLIS = 100;
+
     private static final int PAUSE_MILLIS = 100;
     private static final int TICK_MILLIS = 250;
 
@@ -57,6 +63,7 @@ public final class ShardFeed implements Watchers.Source {
     private final ShardSource shards;
     private final NodeContext node;
     private final Watchers watchers;
+    private final FeedLag lag;
 
     // Guarded by this.
     private @Nullable Run run;
@@ -67,6 +74,7 @@ public final class ShardFeed implements Watchers.Source {
         this.shards = shards;
         this.node = node;
         this.watchers = new Watchers(this, node.workers());
+        this.lag = new FeedLag(shards, node.machine());
     }
 
     /** As {@link io.stave.service.KeyValueService#changes}. */
@@ -135,20 +143,68 @@ public final class ShardFeed implements Watchers.Source {
     }
 
     private CompletableFuture<Found> ask(Part part, byte[] prefix, long after, int limit, int waitMillis) {
-        Wanted wanted = new Wanted(part.slots(), prefix, after, limit, waitMillis);
+        return ask(part, new Wanted(part.slots(), prefix, after, limit, waitMillis), Consistency.ONE, deadline());
+    }
+
+    private CompletableFuture<Found> ask(Part part, Wanted wanted, Consistency consistency, Deadline deadline) {
         try {
-            return shards.shard(part.number()).ask(new Question.Changes(wanted), Consistency.ONE, deadline());
+            return shards.shard(part.number()).ask(new Question.Changes(wanted), consistency, deadline);
         } catch (ServiceException e) {
             return CompletableFuture.failedFuture(e);
         }
     }
 
-    /** Asks all shards, and again if one of them has been divided meanwhile. */
-    private CompletableFuture<Map<Part, Found>> askAll(Function<Part, CompletableFuture<Found>> question) {
+    @Override
+    public CompletableFuture<Long> catchUp() {
+        long started = node.machine().nanos();
+        Deadline deadline = Deadline.in(CATCH_UP_MILLIS, node.machine());
+        return askAll(deadline, part -> catchUp(part, started, deadline)).handle((all, failure) -> lag.finish(started));
+    }
+
+    /**
+     * Fetches the acknowledged changes of a shard that the watchers lack. If one page does not hold them all, their
+     * position is left incomplete, which clients see as {@link ChangedKeys#more}.
+     *
+     * @return completes with whether the leader confirmed them in time; fails only if the shard was split
+     */
+    private CompletableFuture<Boolean> catchUp(Part part, long started, Deadline deadline) {
+        long timeout = lag.isLagging(part.number()) ? LAGGING_CATCH_UP_MILLIS : CATCH_UP_MILLIS;
+        long after = watchers.reached().of(part.slots());
+        Wanted wanted = new Wanted(part.slots(), ALL, after, TOGETHER, 0);
+        // A local replica needs only the read index. A quorum query would also append to the log of an idle shard.
+        CompletableFuture<Found> current = shards.shard(part.number()) instanceof LocalShard local
+                ? local.upToDate().thenCompose(replica -> replica.changes().find(wanted, node.workers()))
+                : ask(part, wanted, Consistency.QUORUM, deadline);
+        return current.handleAsync(
+                        (found, failure) -> {
+                            if (failure != null && RemoteShard.refusal(failure).reason() == Reason.MOVED) {
+                                throw RemoteShard.refusal(failure);
+                            }
+                            if (failure != null || !found.isKnown()) {
+                                return false;
+                            }
+                            watchers.tell(part.slots(), after, found.changes(), found.reached(), found.whole());
+                            lag.confirm(part.number(), started);
+                            return true;
+                        },
+                        node.workers())
+                .completeOnTimeout(false, timeout, TimeUnit.MILLISECONDS);
+    }
+
+    /** Reads a page. A local replica has caught up before; a remote one may be any, so it has to confirm that. */
+    private CompletableFuture<Found> read(Part part, byte[] prefix, long after, int limit) {
+        boolean confirms = !lag.isLagging(part.number()) && !(shards.shard(part.number()) instanceof LocalShard);
+        Wanted wanted = new Wanted(part.slots(), prefix, after, limit, 0);
+        return ask(part, wanted, confirms ? Consistency.QUORUM : Consistency.ONE, deadline());
+    }
+
+    /** Queries all shards, and again if one of them was split meanwhile. */
+    private <T> CompletableFuture<Map<Part, T>> askAll(
+            Deadline deadline, Function<Part, CompletableFuture<T>> question) {
         return Retry.until(
-                deadline(),
+                deadline,
                 () -> {
-                    Map<Part, CompletableFuture<Found>> answers = new LinkedHashMap<>();
+                    Map<Part, CompletableFuture<T>> answers = new LinkedHashMap<>();
                     shards.refresh().shards().forEach(part -> answers.put(part, question.apply(part)));
                     return CompletableFuture.allOf(answers.values().toArray(CompletableFuture<?>[]::new))
                             .handle((done, failure) -> {
@@ -156,7 +212,7 @@ public final class ShardFeed implements Watchers.Source {
                                         && RemoteShard.refusal(failure).reason() == Reason.MOVED) {
                                     return null;
                                 }
-                                Map<Part, Found> found = new LinkedHashMap<>();
+                                Map<Part, T> found = new LinkedHashMap<>();
                                 answers.forEach((part, answer) -> found.put(part, answer.join()));
                                 return found;
                             });
@@ -167,7 +223,7 @@ public final class ShardFeed implements Watchers.Source {
     @Override
     public CompletableFuture<Changed> read(Position after, byte[] prefix, int limit) {
         int share = Math.max(1, limit / Math.max(1, shards.map().shards().size()));
-        return askAll(part -> ask(part, prefix, after.of(part.slots()), share, 0))
+        return askAll(deadline(), part -> read(part, prefix, after.of(part.slots()), share))
                 .thenApply(all -> {
                     List<Part> parts = new ArrayList<>(all.keySet());
                     Collections.shuffle(
@@ -209,7 +265,7 @@ public final class ShardFeed implements Watchers.Source {
         }
 
         void begin() {
-            var unused = askAll(this::present).whenComplete((all, failure) -> {
+            var unused = askAll(deadline(), this::present).whenComplete((all, failure) -> {
                 if (failure != null) {
                     begun.completeExceptionally(ServiceException.cause(failure));
                     return;

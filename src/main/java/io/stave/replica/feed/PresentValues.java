@@ -62,7 +62,7 @@ public final class PresentValues {
             }
             add(group, values);
         }
-        answer.complete(new ChangedKeys(done, changed.cursor(), changed.more()));
+        answer.complete(new ChangedKeys(done, changed.cursor(), changed.more(), changed.lagMillis()));
     }
 
     private CompletableFuture<@Nullable Value> get(ChangedKey change) {

@@ -26,15 +26,16 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Answers those who wait for changes. Remembers the latest ones that it was told; whoever comes from further back is
- * answered by the {@link Source}. Thread-safe.
+ * Serves requests for changes, including long polls. Recent changes are kept in memory; older cursors are served by the
+ * {@link Source}. The source catches up before a request is served, and again when its wait times out, so the last page
+ * either has every write acknowledged before the request or reports a lag. Thread-safe.
  */
 public final class Watchers {
 
     /** Somebody who waits costs some KiB with his connection. */
     private static final int MOST = 100_000;
 
-    /** Answers end after so many bytes of keys, and so much is remembered. */
+    /** The maximum bytes of keys in a page, and of the recent changes that are kept in memory. */
     public static final long MOST_BYTES =
             Math.min(4L << 20, Runtime.getRuntime().maxMemory() / 64);
 
@@ -53,6 +54,14 @@ public final class Watchers {
         CompletableFuture<Position> follow();
 
         /**
+         * Makes all writes that were acknowledged before this call visible to {@link #read}, and passes them to
+         * {@link #tell}. Gives up after a few seconds.
+         *
+         * @return completes with 0 on success, or else with {@link ChangedKeys#lagMillis}
+         */
+        CompletableFuture<Long> catchUp();
+
+        /**
          * Reads changes of keys that begin with some bytes; fails with a {@link ChangesLostException} if some may be
          * missing.
          */
@@ -62,17 +71,22 @@ public final class Watchers {
     /** Changes that came together, in some slots, and where that has led. */
     private record Told(Slots slots, List<KeyChange> changes, long bytes, Position behind) {}
 
-    /** Somebody who waits. He has seen all changes of his prefix that were told so far. */
+    /** A request. While it is parked, it has seen all changes of its prefix that the source has reported. */
     private record Waiting(
             long number,
             Query query,
             ByteBuffer prefix,
             Position after,
             long until,
+            long lagMillis,
             CompletableFuture<ChangedKeys> answer) {
 
         Waiting at(Position reached) {
-            return new Waiting(number, query, prefix, reached, until, answer);
+            return new Waiting(number, query, prefix, reached, until, lagMillis, answer);
+        }
+
+        Waiting withLag(long millis) {
+            return new Waiting(number, query, prefix, after, until, millis, answer);
         }
 
         @Override
@@ -88,6 +102,7 @@ public final class Watchers {
 
     private final Source source;
     private final Executor workers;
+    private final CatchUpRounds catchUps;
 
     // Guarded by this.
     private final ArrayDeque<Told> recent = new ArrayDeque<>();
@@ -116,9 +131,10 @@ public final class Watchers {
     public Watchers(Source source, Executor workers) {
         this.source = source;
         this.workers = workers;
+        this.catchUps = new CatchUpRounds(source::catchUp);
     }
 
-    /** Answers when there is a change, or the time is over. */
+    /** Completes at the first change, or when the wait times out. */
     public CompletableFuture<ChangedKeys> ask(Query query) {
         CompletableFuture<ChangedKeys> answer = new CompletableFuture<>();
         long until = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(query.waitMillis());
@@ -126,13 +142,20 @@ public final class Watchers {
             asked = System.nanoTime();
         }
         then(source.follow(), answer, present -> {
-            String after = query.after();
-            Position behind = after == null ? present : Position.decode(after, present.id());
-            ByteBuffer prefix =
-                    ByteBuffer.wrap(Key.of(query.namespace(), query.prefix()).stored());
-            Waiting one = new Waiting(number(), query, prefix, behind, until, answer);
-            var unused = answer.whenComplete((found, failure) -> forget(one)); // he may have gone
-            serve(one);
+            String cursor = query.after();
+            Position after = cursor == null ? null : Position.decode(cursor, present.id());
+            then(catchUps.next(), answer, lagMillis -> {
+                ByteBuffer prefix = ByteBuffer.wrap(
+                        Key.of(query.namespace(), query.prefix()).stored());
+                Waiting one = new Waiting(
+                        number(), query, prefix, after == null ? reached() : after, until, lagMillis, answer);
+                if (after == null && query.waitMillis() == 0) { // the request is only for a cursor
+                    answer.complete(answer(one, List.of(), one.after, false));
+                    return;
+                }
+                var unused = answer.whenComplete((found, failure) -> forget(one)); // the client may disconnect
+                serve(one);
+            });
         });
         return answer;
     }
@@ -277,7 +300,7 @@ public final class Watchers {
         for (KeyChange change : changes) {
             shown.add(change.shown(prefixLength));
         }
-        return new ChangedKeys(shown, reached.encode(), more || !reached.isWhole());
+        return new ChangedKeys(shown, reached.encode(), more || !reached.isWhole(), to.lagMillis);
     }
 
     // ---- for the source
@@ -356,17 +379,25 @@ public final class Watchers {
         answers.forEach((one, answer) -> one.answer.complete(answer));
     }
 
-    /** Answers those whose time is over. To be called some times a second. */
+    /** Completes the requests whose wait has timed out. To be called several times per second. */
     public void endLate() {
-        Map<Waiting, ChangedKeys> late = new HashMap<>();
+        List<Waiting> late = new ArrayList<>();
+        boolean stopping;
         synchronized (this) {
+            stopping = ending;
             while (!byTime.isEmpty() && isOver(byTime.first())) {
                 Waiting one = byTime.first();
                 remove(one);
-                late.put(one, answer(one, List.of(), one.after.and(reached), false));
+                late.add(one.at(one.after.and(reached)));
             }
         }
-        late.forEach((one, answer) -> one.answer.complete(answer));
+        if (stopping) {
+            late.forEach(one -> one.answer.complete(answer(one, List.of(), one.after, false)));
+        } else if (!late.isEmpty()) {
+            // The silence may mean that this node was cut off during the wait.
+            CompletableFuture<Long> round = catchUps.next();
+            late.forEach(one -> then(round, one.answer, lagMillis -> serve(one.withLag(lagMillis))));
+        }
     }
 
     /** From now on nobody waits. */

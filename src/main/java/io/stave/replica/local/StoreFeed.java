@@ -35,7 +35,11 @@ import org.jspecify.annotations.Nullable;
 final class StoreFeed implements Watchers.Source, AutoCloseable {
 
     private static final Duration TICK = Duration.ofMillis(250);
+    private static final Duration CATCH_UP_TIMEOUT = Duration.ofSeconds(5);
     private static final byte[] ALL = {};
+
+    /** A catch-up that completes with true when the thread has reported all changes up to a version. */
+    private record Target(long version, CompletableFuture<Boolean> reached) {}
 
     private final Supplier<Stave> store;
     private final ToLongFunction<Change> versions;
@@ -44,6 +48,12 @@ final class StoreFeed implements Watchers.Source, AutoCloseable {
     private final Watchers watchers;
     private final Readers<Reader> readers = new Readers<>();
     private final Readers<Reader> readersOfValues = new Readers<>();
+
+    /** The latest catch-up; {@link Watchers} runs one at a time. */
+    private volatile @Nullable Target target;
+
+    /** When the last successful catch-up started. */
+    private volatile long caughtUpNanos = System.nanoTime();
 
     // Guarded by this.
     private boolean running;
@@ -109,6 +119,38 @@ final class StoreFeed implements Watchers.Source, AutoCloseable {
             running = true;
         }
         return watchers.reached();
+    }
+
+    @Override
+    public CompletableFuture<Long> catchUp() {
+        long started = System.nanoTime();
+        return CompletableFuture.supplyAsync(() -> present().of(Slots.ALL), workers)
+                .thenComposeAsync(this::awaitVersion, workers)
+                .handle((reached, failure) -> {
+                    if (failure == null && reached) {
+                        caughtUpNanos = started;
+                        return 0L;
+                    }
+                    // The store is being reopened, or the thread is far behind.
+                    return Math.max(1, TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - caughtUpNanos));
+                });
+    }
+
+    private CompletableFuture<Boolean> awaitVersion(long version) {
+        Target next = new Target(version, new CompletableFuture<>());
+        target = next;
+        completeTarget();
+        if (!next.reached.isDone()) {
+            store.get().sync(); // the feed shows durable writes only, and Durability.OS acknowledges earlier
+        }
+        return next.reached.completeOnTimeout(false, CATCH_UP_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS);
+    }
+
+    private void completeTarget() {
+        Target pending = target;
+        if (pending != null && watchers.reached().of(Slots.ALL) >= pending.version) {
+            pending.reached.complete(true);
+        }
     }
 
     private Position present() {
@@ -206,6 +248,7 @@ final class StoreFeed implements Watchers.Source, AutoCloseable {
             } catch (ChangesLostException e) {
                 // The store has dropped what was to come, for want of space perhaps. All who wait are told by the disk.
                 watchers.begin(present());
+                completeTarget();
             } catch (RuntimeException | OutOfMemoryError e) {
                 pause(); // the store is being opened again
             }
@@ -221,12 +264,15 @@ final class StoreFeed implements Watchers.Source, AutoCloseable {
         List<KeyChange> found = new ArrayList<>();
         long told = changes.version();
         long looked = System.nanoTime();
+        Change next = null;
         while (isWanted()) {
-            Change next = changes.next(found.isEmpty() ? TICK : Duration.ZERO);
+            // The cursor's version advances only when it runs out of changes, so find that out before blocking.
+            next = changes.next(next == null && found.isEmpty() ? TICK : Duration.ZERO);
             if (changes.version() > told) {
                 watchers.tell(Slots.ALL, told, found, changes.version(), changes.version());
                 told = changes.version();
                 found = new ArrayList<>();
+                completeTarget();
             }
             if (next != null && !Key.ofStored(next.key()).isOfService()) {
                 found.add(change(next));

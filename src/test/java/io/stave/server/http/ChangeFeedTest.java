@@ -27,6 +27,8 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Clients follow changes over HTTP, by asking again and again or as events. */
 class ChangeFeedTest {
@@ -95,6 +97,28 @@ class ChangeFeedTest {
         delete("a1");
         assertEquals(List.of("-a1"), keys(changes("prefix=a&wait=1m&after=" + answer.getString("cursor"))));
         assertEquals(List.of("b", "a1", "-a1"), keys(changes("wait=1m&after=" + cursor)));
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {true, false})
+    void pollHasEveryAcknowledgedWrite(boolean syncs) throws Exception {
+        Durability durability = syncs ? Durability.SYNC : Durability.OS;
+        server.close();
+        server = TestServer.in(directory).durability(durability).start();
+        String cursor = changes("").getString("cursor");
+        for (int i = 0; i < 50; i++) {
+            put("k" + i, "1");
+            JsonObject page = changes("after=" + cursor);
+            assertEquals(List.of("k" + i), keys(page));
+            assertFalse(page.getBoolean("more"));
+            assertEquals(0, page.getLong("lag_millis"));
+            cursor = page.getString("cursor");
+        }
+        put("earlier", "1".repeat(2_000_000));
+        HttpResponse<String> idle =
+                ask("after=" + changes("").getString("cursor")).join();
+        assertEquals(List.of(), keys(new JsonObject(idle.body())));
+        assertEquals("0", idle.headers().firstValue("Stave-Lag").orElseThrow());
     }
 
     @Test
@@ -232,8 +256,6 @@ class ChangeFeedTest {
             assertEquals(List.of("a"), keys(data(next.next())));
         }
         put("b", "1");
-        // A write is answered before the feed has it, and the first event does not wait.
-        assertEquals(List.of("b"), keys(changes("wait=1m&after=" + last)));
         HttpRequest again = request("/api/v1/changes")
                 .header("Accept", "text/event-stream")
                 .header("Last-Event-ID", last)

@@ -65,8 +65,10 @@ public final class ChangeFeed {
                 ManyKeys.limit(target),
                 events ? 0 : wait(target.text("wait")).toMillis());
         if (!events) {
-            CompletableFuture<ChangedKeys> asked =
-                    ask(exchange, query, values, (changed, bytes) -> exchange.json(200, json -> write(json, changed)));
+            CompletableFuture<ChangedKeys> asked = ask(exchange, query, values, (changed, bytes) -> {
+                exchange.response().putHeader(ValueReader.LAG, Long.toString(changed.lagMillis()));
+                exchange.json(200, json -> write(json, changed));
+            });
             exchange.atEnd(() -> asked.cancel(false)); // a client who has gone waits for nothing
             return;
         }
@@ -191,5 +193,6 @@ public final class ChangeFeed {
         json.writeEndArray();
         json.writeStringField("cursor", changed.cursor());
         json.writeBooleanField("more", changed.more());
+        json.writeNumberField("lag_millis", changed.lagMillis());
     }
 }

@@ -24,7 +24,7 @@ public final class ValueReader {
 
     private static final CharSequence RANGE = HttpHeaders.createOptimized("range");
     private static final CharSequence EXPIRES = HttpHeaders.createOptimized("stave-expires");
-    private static final CharSequence LAG = HttpHeaders.createOptimized("stave-lag");
+    static final CharSequence LAG = HttpHeaders.createOptimized("stave-lag");
     private static final CharSequence NOSNIFF_NAME = HttpHeaders.createOptimized("x-content-type-options");
     private static final CharSequence NOSNIFF = HttpHeaders.createOptimized("nosniff");
     private static final CharSequence POLICY = HttpHeaders.createOptimized("content-security-policy");
