@@ -1,5 +1,6 @@
 package io.stave.server;
 
+import io.stave.cluster.wire.AddressCache;
 import io.stave.server.migrate.RedisImportCommand;
 import java.util.LinkedHashMap;
 import java.util.Map;
@@ -19,6 +20,7 @@ public final class Main {
      * @param arguments the command line
      */
     public static void main(String[] arguments) {
+        AddressCache.shorten(); // before the first lookup of any name
         if (arguments.length > 0 && arguments[0].equals("serve")) {
             prepareLog(System.getProperties());
         }
