@@ -13,6 +13,8 @@ import org.jspecify.annotations.Nullable;
 /** The library {@code cjson}. */
 final class JsonLibrary {
 
+    private static final int INSTANCE_BYTES = 2 << 10;
+
     /** What {@code null} becomes. */
     static final Object NULL = new Object() {
         @Override
@@ -37,11 +39,17 @@ final class JsonLibrary {
 
     private JsonLibrary() {}
 
-    static Options options(Run run) {
-        return run.kept(Options.class, Options::new);
+    /** The options of one instance of the library. */
+    private interface Settings {
+        Options of(Run run);
     }
 
+    /** The global instance, which all scripts share; each run has its own options. */
     static Table create() {
+        return create(run -> run.kept(Options.class, Options::new));
+    }
+
+    private static Table create(Settings settings) {
         Table library = new Table();
         library.set("null", NULL);
         library.set("_NAME", LuaString.of("cjson"));
@@ -50,58 +58,68 @@ final class JsonLibrary {
             if (with.count() != 1) {
                 throw with.wrong(1, "expected 1 argument");
             }
-            return Function.values(new JsonWriter(run).write(with.get(1)));
+            return Function.values(new JsonWriter(run, settings.of(run)).write(with.get(1)));
         });
         Function.add(library, "decode", (run, with) -> {
             if (with.count() != 1) {
                 throw with.wrong(1, "expected 1 argument");
             }
-            return Function.values(new JsonReader(run, with.string(1)).read());
+            return Function.values(new JsonReader(run, settings.of(run), with.string(1)).read());
         });
-        addOptions(library);
+        Function.add(library, "new", (run, with) -> {
+            run.build(INSTANCE_BYTES);
+            Options own = new Options();
+            return Function.values(create(unused -> own));
+        });
+        addOptions(library, settings);
         return library;
     }
 
-    private static void addOptions(Table library) {
+    private static void addOptions(Table library, Settings settings) {
         Function.add(library, "encode_max_depth", (run, with) -> {
-            options(run).writeDepth = positive(with, 1, options(run).writeDepth);
-            return Function.values((double) options(run).writeDepth);
+            settings.of(run).writeDepth = positive(with, 1, settings.of(run).writeDepth);
+            return Function.values((double) settings.of(run).writeDepth);
         });
         Function.add(library, "decode_max_depth", (run, with) -> {
-            options(run).readDepth = positive(with, 1, options(run).readDepth);
-            return Function.values((double) options(run).readDepth);
+            settings.of(run).readDepth = positive(with, 1, settings.of(run).readDepth);
+            return Function.values((double) settings.of(run).readDepth);
         });
         Function.add(library, "encode_number_precision", (run, with) -> {
-            int digits = positive(with, 1, options(run).digits);
+            int digits = positive(with, 1, settings.of(run).digits);
             if (digits > 14) {
                 throw with.wrong(1, "expected integer between 1 and 14");
             }
-            options(run).digits = digits;
+            settings.of(run).digits = digits;
             return Function.values((double) digits);
         });
         Function.add(library, "encode_keep_buffer", (run, with) -> {
-            options(run).keepsBuffer = with.has(1) ? Operators.isTrue(with.get(1)) : options(run).keepsBuffer;
-            return Function.values(options(run).keepsBuffer);
+            settings.of(run).keepsBuffer = with.has(1) ? Operators.isTrue(with.get(1)) : settings.of(run).keepsBuffer;
+            return Function.values(settings.of(run).keepsBuffer);
         });
         Function.add(library, "encode_invalid_numbers", (run, with) -> {
             if (with.has(1)) {
-                options(run).writesInvalidAsNull =
+                settings.of(run).writesInvalidAsNull =
                         with.get(1) instanceof LuaString text && text.toString().equals("null");
-                options(run).writesInvalid = Boolean.TRUE.equals(with.get(1));
+                settings.of(run).writesInvalid = Boolean.TRUE.equals(with.get(1));
             }
             return Function.values(
-                    options(run).writesInvalidAsNull ? LuaString.of("null") : (Object) options(run).writesInvalid);
+                    settings.of(run).writesInvalidAsNull
+                            ? LuaString.of("null")
+                            : (Object) settings.of(run).writesInvalid);
         });
         Function.add(library, "decode_invalid_numbers", (run, with) -> {
-            options(run).readsInvalid = with.has(1) ? Operators.isTrue(with.get(1)) : options(run).readsInvalid;
-            return Function.values(options(run).readsInvalid);
+            settings.of(run).readsInvalid = with.has(1) ? Operators.isTrue(with.get(1)) : settings.of(run).readsInvalid;
+            return Function.values(settings.of(run).readsInvalid);
         });
         Function.add(library, "encode_sparse_array", (run, with) -> {
-            options(run).convertsSparse = with.has(1) ? Operators.isTrue(with.get(1)) : options(run).convertsSparse;
-            options(run).sparseRatio = with.integer(2, options(run).sparseRatio);
-            options(run).sparseSafe = with.integer(3, options(run).sparseSafe);
+            settings.of(run).convertsSparse =
+                    with.has(1) ? Operators.isTrue(with.get(1)) : settings.of(run).convertsSparse;
+            settings.of(run).sparseRatio = with.integer(2, settings.of(run).sparseRatio);
+            settings.of(run).sparseSafe = with.integer(3, settings.of(run).sparseSafe);
             return new Object[] {
-                options(run).convertsSparse, (double) options(run).sparseRatio, (double) options(run).sparseSafe
+                settings.of(run).convertsSparse,
+                (double) settings.of(run).sparseRatio,
+                (double) settings.of(run).sparseSafe
             };
         });
     }

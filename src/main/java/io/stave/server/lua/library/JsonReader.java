@@ -16,11 +16,13 @@ final class JsonReader {
     private static final String MEANT = "\"\\/\b\f\n\r\t";
 
     private final Run run;
+    private final JsonLibrary.Options options;
     private final LuaString text;
     private int at;
     private int depth;
 
-    JsonReader(Run run, LuaString text) {
+    JsonReader(Run run, JsonLibrary.Options options, LuaString text) {
+        this.options = options;
         this.run = run;
         this.text = text;
     }
@@ -82,7 +84,7 @@ final class JsonReader {
         run.build(Table.ENTRY_BYTES);
         int next = peek();
         if (next == '{' || next == '[') {
-            if (++depth > JsonLibrary.options(run).readDepth) {
+            if (++depth > options.readDepth) {
                 throw run.error("Found too many nested data structures (" + depth + ") at character " + at);
             }
             Table table = next == '{' ? object() : array();
@@ -119,7 +121,7 @@ final class JsonReader {
                     default -> Numbers.parse(written);
                 };
         boolean isStrict = written.matches("-?(0|[1-9][0-9]*)(\\.[0-9]+)?([eE][+-]?[0-9]+)?");
-        if (number == null || !isStrict && !JsonLibrary.options(run).readsInvalid) {
+        if (number == null || !isStrict && !options.readsInvalid) {
             return null;
         }
         at = end;

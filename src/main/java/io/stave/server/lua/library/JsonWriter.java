@@ -21,9 +21,9 @@ final class JsonWriter {
     private final ByteArrayOutputStream out = new ByteArrayOutputStream();
     private int depth;
 
-    JsonWriter(Run run) {
+    JsonWriter(Run run, JsonLibrary.Options options) {
         this.run = run;
-        this.options = JsonLibrary.options(run);
+        this.options = options;
     }
 
     LuaString write(Object value) {

@@ -47,6 +47,7 @@ final class ScriptRun extends Run {
     /** Carries out a command, and returns its reply as a value. */
     Object call(Words words) {
         try {
+            build(words.cost()); // One string may be passed many times, and is copied for each key.
             long before = bytesHeld();
             client.run(words, onlyReads, out);
             allocate(bytesHeld() - before);

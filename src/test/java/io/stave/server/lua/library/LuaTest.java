@@ -202,6 +202,14 @@ class LuaTest {
     }
 
     @Test
+    void newJsonInstanceHasItsOwnOptions() {
+        assertEquals(
+                "0.333 0.33333333333333",
+                run(
+                        "local c = cjson.new() c.encode_number_precision(3) return c.encode(1/3) .. ' ' .. cjson.encode(1/3)"));
+    }
+
+    @Test
     void garbageDoesNotCount() {
         assertEquals(
                 "done", run("for i = 1, 2e4 do local s = ('x'):rep(10000) .. i local t = {s, s} end return 'done'"));
