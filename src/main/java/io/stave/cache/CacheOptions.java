@@ -59,9 +59,9 @@ public final class CacheOptions {
     }
 
     /**
-     * Limits the cache: beyond it, what was not read or put for longest goes first. Each entry then takes about 150
-     * bytes of the heap beside its key, and the first use reads what the cache held before. The disk space is that of a
-     * store with as many bytes, garbage included.
+     * Limits the size of the cache. Beyond it, the least recently used entries are evicted; after a restart, the least
+     * recently written. An entry that alone exceeds the limit is not cached. Each entry takes about 200 bytes of heap
+     * in addition to its key, and opening the cache scans its entries. The limit does not include garbage on disk.
      *
      * @param maxBytes more than zero
      * @return a copy with this setting
@@ -79,13 +79,13 @@ public final class CacheOptions {
     }
 
     /**
-     * Allows classes of the application. Values are kept as Java serializes them, and whoever can write the files of
-     * the store, or a backup of it, could have any class of the application made when they are read. So only strings,
-     * numbers, dates, collections and the like are, and what is named here. To put anything else throws
-     * {@link IllegalArgumentException}.
+     * Allows classes of the application. Values use Java serialization, which can run code planted in the store's files
+     * or in a backup. By default, only the JDK's data classes are therefore allowed: strings, numbers, dates,
+     * collections and the like. Putting anything else throws {@link IllegalArgumentException}.
      *
-     * @param classes patterns as {@link java.io.ObjectInputFilter.Config#createFilter} has them, separated by
-     *     semicolons: {@code com.shop.Price;com.shop.orders.*}
+     * @param classes patterns of {@link java.io.ObjectInputFilter.Config#createFilter}, separated by semicolons:
+     *     {@code com.shop.Price} for a class, {@code com.shop.*} for a package, {@code com.shop.**} to include its
+     *     subpackages, and a leading {@code !} to reject. The first match decides
      * @return a copy with this setting
      */
     public CacheOptions classes(String classes) {

@@ -1,6 +1,7 @@
 package io.stave.cache;
 
 import io.stave.Range;
+import io.stave.cache.CacheSpace.Hit;
 import java.io.Closeable;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -16,6 +17,9 @@ import java.util.NoSuchElementException;
 import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.ThreadPoolExecutor;
+import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.function.UnaryOperator;
 import javax.cache.Cache;
@@ -32,10 +36,10 @@ import javax.cache.processor.EntryProcessorException;
 import javax.cache.processor.EntryProcessorResult;
 import org.jspecify.annotations.Nullable;
 
-/**
- * One cache of a {@link JCacheManager}. What changes a key does so under the lock that {@link CacheSpace} has for it.
- */
+/** One cache of a {@link JCacheManager}. Every change to a key is made under that key's lock. */
 final class JCache<K, V> implements Cache<K, V> {
+    private static final int MAX_LOADER_THREADS = 4;
+
     private final JCacheManager manager;
     private final String name;
     private final CacheSpace space;
@@ -43,6 +47,7 @@ final class JCache<K, V> implements Cache<K, V> {
     private final JCacheListeners<K, V> listeners = new JCacheListeners<>(this);
     private final JCacheStatistics statistics;
     private final JCacheBeans beans;
+    private final ThreadPoolExecutor loaderThreads = newLoaderThreads();
     final MutableConfiguration<K, V> configuration;
     private volatile boolean closed;
 
@@ -57,12 +62,23 @@ final class JCache<K, V> implements Cache<K, V> {
         this.configuration = configuration;
         this.space = space;
         this.statistics = new JCacheStatistics(space::evictions);
-        this.entries =
-                new JCacheEntries<>(space, options, manager.getClassLoader(), configuration, listeners, statistics);
+        this.entries = new JCacheEntries<>(space, options, configuration, listeners, statistics);
         this.beans = new JCacheBeans(manager.getURI(), name, configuration, statistics);
         configuration.getCacheEntryListenerConfigurations().forEach(listeners::add);
         enableStatistics(configuration.isStatisticsEnabled());
         enableManagement(configuration.isManagementEnabled());
+    }
+
+    /** Loaders block, so they stay off the common pool. Idle threads end by themselves. */
+    private static ThreadPoolExecutor newLoaderThreads() {
+        ThreadPoolExecutor threads = new ThreadPoolExecutor(
+                MAX_LOADER_THREADS, MAX_LOADER_THREADS, 1, TimeUnit.SECONDS, new LinkedBlockingQueue<>(), task -> {
+                    Thread thread = new Thread(task, "stave-cache-loader");
+                    thread.setDaemon(true);
+                    return thread;
+                });
+        threads.allowCoreThreadTimeOut(true);
+        return threads;
     }
 
     void enableStatistics(boolean enabled) {
@@ -84,7 +100,7 @@ final class JCache<K, V> implements Cache<K, V> {
         }
     }
 
-    private byte[] stored(K key) {
+    private CacheKey stored(K key) {
         ensureOpen();
         return entries.stored(key);
     }
@@ -96,10 +112,10 @@ final class JCache<K, V> implements Cache<K, V> {
 
     /** What to put in the place of what was found, or nothing. */
     private @Nullable V exchange(K key, V next, boolean ifAbsent, boolean ifPresent) {
-        byte[] stored = stored(key);
+        CacheKey stored = stored(key);
         byte[] encoded = encoded(next);
         long begun = System.nanoTime();
-        return space.locked(stored, () -> {
+        return space.locks.locked(stored, () -> {
             V found = entries.find(stored);
             (found == null ? statistics.misses : statistics.hits).add(begun);
             if (found == null ? ifAbsent : ifPresent) {
@@ -113,18 +129,19 @@ final class JCache<K, V> implements Cache<K, V> {
     }
 
     /** Does something if a value is the expected one. */
-    private boolean ifEqual(K key, V expected, Consumer<byte[]> work) {
-        byte[] stored = stored(key);
+    private boolean ifEqual(K key, V expected, Consumer<CacheKey> work) {
+        CacheKey stored = stored(key);
         Object unused = JCacheEntries.checked(configuration.getValueType(), expected, "value");
         long begun = System.nanoTime();
-        return space.locked(stored, () -> {
-            V found = entries.find(stored);
+        return space.locks.locked(stored, () -> {
+            Hit hit = entries.lookup(stored);
+            V found = entries.valueOf(hit);
             (found == null ? statistics.misses : statistics.hits).add(begun);
             boolean equal = Objects.deepEquals(expected, found);
             if (equal) {
                 work.accept(stored);
-            } else if (found != null) {
-                entries.accessed(stored);
+            } else if (hit != null) {
+                entries.accessed(stored, hit);
             }
             return equal;
         });
@@ -134,29 +151,32 @@ final class JCache<K, V> implements Cache<K, V> {
 
     @Override
     public @Nullable V get(K key) {
-        byte[] stored = stored(key);
+        CacheKey stored = stored(key);
+        V found = read(stored);
+        return found == null && configuration.isReadThrough() ? entries.load(key, stored) : found;
+    }
+
+    private @Nullable V read(CacheKey stored) {
         long begun = System.nanoTime();
-        V found = entries.find(stored);
-        if (found != null) {
-            entries.accessed(stored);
-            statistics.hits.add(begun);
-            return found;
+        Hit hit = entries.lookup(stored);
+        if (hit != null) {
+            entries.accessed(stored, hit);
         }
-        statistics.misses.add(begun);
-        return configuration.isReadThrough() ? entries.load(key, stored) : null;
+        (hit == null ? statistics.misses : statistics.hits).add(begun);
+        return entries.valueOf(hit);
     }
 
     @Override
     public boolean containsKey(K key) {
-        return space.contains(stored(key));
+        return entries.contains(stored(key));
     }
 
     @Override
     public void put(K key, V value) {
-        byte[] stored = stored(key);
+        CacheKey stored = stored(key);
         byte[] encoded = encoded(value);
         long begun = System.nanoTime();
-        boolean unused = space.locked(stored, () -> {
+        boolean unused = space.locks.locked(stored, () -> {
             entries.write(key, value);
             boolean kept = entries.keep(key, stored, value, encoded);
             if (kept) {
@@ -200,9 +220,9 @@ final class JCache<K, V> implements Cache<K, V> {
 
     @Override
     public boolean remove(K key) {
-        byte[] stored = stored(key);
+        CacheKey stored = stored(key);
         long begun = System.nanoTime();
-        return space.locked(stored, () -> {
+        return space.locks.locked(stored, () -> {
             entries.writeDelete(key);
             return entries.drop(key, stored, begun);
         });
@@ -219,9 +239,9 @@ final class JCache<K, V> implements Cache<K, V> {
 
     @Override
     public @Nullable V getAndRemove(K key) {
-        byte[] stored = stored(key);
+        CacheKey stored = stored(key);
         long begun = System.nanoTime();
-        return space.locked(stored, () -> {
+        return space.locks.locked(stored, () -> {
             V found = entries.find(stored);
             (found == null ? statistics.misses : statistics.hits).add(begun);
             entries.writeDelete(key);
@@ -232,11 +252,13 @@ final class JCache<K, V> implements Cache<K, V> {
 
     @Override
     public <T> @Nullable T invoke(K key, EntryProcessor<K, V, T> processor, Object... arguments) {
-        byte[] stored = stored(key);
+        CacheKey stored = stored(key);
         Objects.requireNonNull(processor, "processor");
         long begun = System.nanoTime();
-        return space.locked(stored, () -> {
-            V found = entries.find(stored);
+        return space.locks.locked(stored, () -> {
+            long generation = space.generation();
+            Hit hit = entries.lookup(stored);
+            V found = entries.valueOf(hit);
             (found == null ? statistics.misses : statistics.hits).add(begun);
             UnaryOperator<@Nullable V> load = there -> {
                 CacheLoader<K, V> source = configuration.isReadThrough() ? entries.loader : null;
@@ -251,16 +273,16 @@ final class JCache<K, V> implements Cache<K, V> {
             } catch (RuntimeException e) {
                 throw new EntryProcessorException(e);
             }
-            entries.apply(entry, stored, begun);
+            entries.apply(entry, stored, hit, generation, begun);
             return result;
         });
     }
 
     // ---- many keys
 
-    private Map<K, byte[]> stored(Collection<? extends K> keys) {
+    private Map<K, CacheKey> stored(Collection<? extends K> keys) {
         ensureOpen();
-        Map<K, byte[]> stored = new LinkedHashMap<>();
+        Map<K, CacheKey> stored = new LinkedHashMap<>();
         keys.forEach(key -> stored.put(key, stored(key)));
         return stored;
     }
@@ -268,11 +290,17 @@ final class JCache<K, V> implements Cache<K, V> {
     @Override
     public Map<K, V> getAll(Set<? extends K> keys) {
         Map<K, V> found = new HashMap<>();
-        for (K key : stored(keys).keySet()) {
-            V value = get(key);
-            if (value != null) {
+        Map<K, CacheKey> missed = new LinkedHashMap<>();
+        stored(keys).forEach((key, stored) -> {
+            V value = read(stored);
+            if (value == null) {
+                missed.put(key, stored);
+            } else {
                 found.put(key, value);
             }
+        });
+        if (configuration.isReadThrough()) {
+            found.putAll(entries.load(missed));
         }
         return found;
     }
@@ -280,11 +308,11 @@ final class JCache<K, V> implements Cache<K, V> {
     @Override
     public void putAll(Map<? extends K, ? extends V> map) {
         ensureOpen();
-        Map<K, byte[]> stored = stored(map.keySet());
+        Map<K, CacheKey> stored = stored(map.keySet());
         Map<K, byte[]> encoded = new HashMap<>();
         map.forEach((key, value) -> encoded.put(key, encoded(value)));
         long begun = System.nanoTime();
-        space.locked(stored.values(), () -> {
+        space.locks.locked(stored.values(), () -> {
             List<Entry<? extends K, ? extends V>> pairs = new ArrayList<>();
             map.forEach((key, value) -> pairs.add(new JCacheEntries.Pair<>(key, value)));
             entries.each(stored, pairs, Entry::getKey, CacheWriter::writeAll, key -> {
@@ -302,9 +330,9 @@ final class JCache<K, V> implements Cache<K, V> {
 
     @Override
     public void removeAll(Set<? extends K> keys) {
-        Map<K, byte[]> stored = stored(keys);
+        Map<K, CacheKey> stored = stored(keys);
         long begun = System.nanoTime();
-        space.locked(
+        space.locks.locked(
                 stored.values(),
                 () -> entries.each(
                         stored, new ArrayList<>(stored.keySet()), key -> key, CacheWriter::deleteAll, key -> {
@@ -316,14 +344,16 @@ final class JCache<K, V> implements Cache<K, V> {
     public void removeAll() {
         ensureOpen();
         Set<K> keys = new HashSet<>();
-        forEachKey(keys::add);
+        try (Range.Cursor<byte[]> ids = space.ids()) {
+            for (K key = nextKey(ids); key != null; key = nextKey(ids)) {
+                keys.add(key);
+            }
+        }
         removeAll(keys);
     }
 
-    private void forEachKey(Consumer<K> work) {
-        try (Range.Cursor<byte[]> stored = space.keys()) {
-            stored.forEachRemaining(key -> work.accept(entries.key(key)));
-        }
+    private @Nullable K nextKey(Range.Cursor<byte[]> ids) {
+        return space.nextKey(ids, configuration.getKeyType());
     }
 
     @Override
@@ -334,22 +364,11 @@ final class JCache<K, V> implements Cache<K, V> {
 
     @Override
     public void loadAll(Set<? extends K> keys, boolean replace, @Nullable CompletionListener listener) {
-        Map<K, byte[]> stored = stored(keys);
+        Map<K, CacheKey> stored = stored(keys);
         CacheLoader<K, V> source = entries.loader;
         CompletableFuture<Void> loaded = source == null
                 ? CompletableFuture.completedFuture(null)
-                : CompletableFuture.runAsync(() -> {
-                    if (!replace) {
-                        stored.values().removeIf(space::contains);
-                    }
-                    JCacheEntries.loading(() -> source.loadAll(stored.keySet())).forEach((key, value) -> {
-                        if (value != null) {
-                            byte[] bytes = stored(key);
-                            byte[] encoded = encoded(value);
-                            boolean unused = space.locked(bytes, () -> entries.keep(key, bytes, value, encoded));
-                        }
-                    });
-                });
+                : CompletableFuture.runAsync(() -> entries.preload(source, stored, replace), loaderThreads);
         CompletableFuture<Void> unused = loaded.whenComplete((done, failure) -> {
             if (listener != null && failure == null) {
                 listener.onCompletion();
@@ -383,7 +402,7 @@ final class JCache<K, V> implements Cache<K, V> {
     @Override
     public Iterator<Entry<K, V>> iterator() {
         ensureOpen();
-        return new Walk(space.keys());
+        return new Walk(space.ids());
     }
 
     // ---- the cache
@@ -459,24 +478,30 @@ final class JCache<K, V> implements Cache<K, V> {
         }
     }
 
-    /** Nobody closes its cursor, which holds nothing but memory. */
+    /** An iterator cannot be closed, and need not be: the cursor holds only memory. */
     private final class Walk implements Iterator<Entry<K, V>> {
-        private final Range.Cursor<byte[]> keys;
-        private @Nullable Entry<K, V> next;
+        private final Range.Cursor<byte[]> ids;
+        private @Nullable Found<K> next;
         private @Nullable Entry<K, V> last;
 
-        Walk(Range.Cursor<byte[]> keys) {
-            this.keys = keys;
+        private record Found<K>(K key, CacheKey stored, Hit hit) {}
+
+        Walk(Range.Cursor<byte[]> ids) {
+            this.ids = ids;
         }
 
         @Override
         public boolean hasNext() {
-            while (next == null && keys.hasNext()) {
-                byte[] stored = keys.next();
-                V value = entries.find(stored);
-                next = value == null ? null : new JCacheEntries.Pair<>(entries.key(stored), value);
+            while (next == null) {
+                K key = nextKey(ids);
+                if (key == null) {
+                    return false;
+                }
+                CacheKey stored = entries.stored(key);
+                Hit hit = entries.lookup(stored);
+                next = hit == null ? null : new Found<>(key, stored, hit);
             }
-            return next != null;
+            return true;
         }
 
         @Override
@@ -486,12 +511,12 @@ final class JCache<K, V> implements Cache<K, V> {
             if (!hasNext()) {
                 throw new NoSuchElementException();
             }
-            Entry<K, V> found = Objects.requireNonNull(next);
-            entries.accessed(stored(found.getKey()));
+            Found<K> found = Objects.requireNonNull(next);
+            entries.accessed(found.stored(), found.hit());
             statistics.hits.add(begun);
-            last = found;
             next = null;
-            return found;
+            last = new JCacheEntries.Pair<>(found.key(), Objects.requireNonNull(entries.valueOf(found.hit())));
+            return last;
         }
 
         @Override

@@ -1,8 +1,9 @@
 package io.stave.cache;
 
-import io.stave.WriteOptions;
-import java.time.Instant;
+import io.stave.cache.CacheSpace.Hit;
+import java.util.HashMap;
 import java.util.HashSet;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -15,22 +16,21 @@ import javax.cache.Cache;
 import javax.cache.configuration.CompleteConfiguration;
 import javax.cache.configuration.Factory;
 import javax.cache.event.EventType;
+import javax.cache.expiry.CreatedExpiryPolicy;
 import javax.cache.expiry.Duration;
+import javax.cache.expiry.EternalExpiryPolicy;
 import javax.cache.expiry.ExpiryPolicy;
+import javax.cache.expiry.ModifiedExpiryPolicy;
 import javax.cache.integration.CacheLoader;
 import javax.cache.integration.CacheLoaderException;
 import javax.cache.integration.CacheWriter;
 import javax.cache.integration.CacheWriterException;
 import org.jspecify.annotations.Nullable;
 
-/**
- * What the operations of a {@link JCache} consist of: finding, keeping and dropping a value, with its expiry, and what
- * loader, writer and listeners have to do with it.
- */
+/** The steps that {@link JCache} operations consist of, including expiry, loader, writer and listeners. */
 final class JCacheEntries<K, V> {
     private final CacheSpace space;
-    private final Serialization form;
-    private final WriteOptions forEver;
+    private final java.time.@Nullable Duration timeToLive;
     private final ExpiryPolicy expiry;
     private final JCacheListeners<K, V> listeners;
     private final JCacheStatistics statistics;
@@ -42,15 +42,11 @@ final class JCacheEntries<K, V> {
     JCacheEntries(
             CacheSpace space,
             CacheOptions options,
-            ClassLoader classes,
             CompleteConfiguration<K, V> configuration,
             JCacheListeners<K, V> listeners,
             JCacheStatistics statistics) {
         this.space = space;
-        this.form = new Serialization(options, classes);
-        this.forEver = options.timeToLive() == null
-                ? CacheSpace.UNFORCED
-                : CacheSpace.UNFORCED.timeToLive(options.timeToLive());
+        this.timeToLive = options.timeToLive();
         this.configuration = configuration;
         this.listeners = listeners;
         this.statistics = statistics;
@@ -69,17 +65,12 @@ final class JCacheEntries<K, V> {
         JCache.closeAll(loader, writer, expiry);
     }
 
-    byte[] stored(K key) {
-        return form.encodeKey(checked(configuration.getKeyType(), key, "key"), true);
-    }
-
-    @SuppressWarnings("unchecked")
-    K key(byte[] stored) {
-        return (K) Objects.requireNonNull(form.decode(stored));
+    CacheKey stored(K key) {
+        return space.key(checked(configuration.getKeyType(), key, "key"));
     }
 
     byte[] encoded(V value) {
-        return form.encode(checked(configuration.getValueType(), value, "value"));
+        return space.encode(checked(configuration.getValueType(), value, "value"));
     }
 
     static Object checked(Class<?> type, @Nullable Object given, String what) {
@@ -90,86 +81,101 @@ final class JCacheEntries<K, V> {
         return given;
     }
 
-    @SuppressWarnings("unchecked")
     @Nullable
-    V find(byte[] stored) {
-        byte[] value = space.get(stored);
-        try {
-            return value == null ? null : (V) form.decode(value);
-        } catch (IllegalArgumentException e) {
-            // A release before this one of the application has put it.
-            boolean unused = space.remove(stored);
-            return null;
-        }
+    Hit lookup(CacheKey stored) {
+        return space.get(stored, configuration.getValueType(), true);
     }
 
-    /** How a value is written that lives so long; null if it does not live at all. */
-    private @Nullable WriteOptions living(Duration duration) {
+    @Nullable
+    V valueOf(@Nullable Hit hit) {
+        return hit == null ? null : configuration.getValueType().cast(hit.value());
+    }
+
+    @Nullable
+    V find(CacheKey stored) {
+        return valueOf(lookup(stored));
+    }
+
+    /** Decodes the value, so that an entry that a get would miss is not reported as present. */
+    boolean contains(CacheKey stored) {
+        return space.get(stored, configuration.getValueType(), false) != null;
+    }
+
+    /** Converts a policy's duration; null means no expiry. */
+    private java.time.@Nullable Duration convert(Duration duration) {
         return duration.isEternal()
-                ? forEver
-                : duration.isZero()
-                        ? null
-                        : CacheSpace.UNFORCED.timeToLive(java.time.Duration.ofMillis(
-                                duration.getTimeUnit().toMillis(duration.getDurationAmount())));
+                ? timeToLive
+                : java.time.Duration.ofMillis(
+                        Math.max(1, duration.getTimeUnit().toMillis(duration.getDurationAmount())));
     }
 
-    private @Nullable WriteOptions living(boolean isUpdate) {
+    /** The lifetime of a value that replaces {@code previous}, or null if it expires at once. */
+    private @Nullable Lifetime lifetime(@Nullable StoredEntry previous) {
         Duration duration;
         try {
-            duration = isUpdate ? expiry.getExpiryForUpdate() : expiry.getExpiryForCreation();
+            duration = previous == null ? expiry.getExpiryForCreation() : expiry.getExpiryForUpdate();
         } catch (RuntimeException e) {
-            duration = isUpdate ? null : Duration.ETERNAL;
+            duration = null; // JSR 107 leaves the default to the implementation
         }
-        return duration == null ? CacheSpace.UNFORCED.keepExpiry(true) : living(duration);
+        if (duration == null) {
+            return previous == null ? Lifetime.fixed(timeToLive) : Lifetime.remainderOf(previous);
+        } else if (duration.isZero()) {
+            return null;
+        }
+        boolean ignoresReads = expiry instanceof EternalExpiryPolicy
+                || expiry instanceof CreatedExpiryPolicy
+                || expiry instanceof ModifiedExpiryPolicy;
+        return ignoresReads ? Lifetime.fixed(convert(duration)) : Lifetime.extensible(convert(duration));
     }
 
-    /** A policy may let a value live longer because it was read. */
-    void accessed(byte[] stored) {
+    /** Applies the policy's access expiry to an entry that was read. */
+    void accessed(CacheKey stored, Hit hit) {
         Duration duration;
         try {
             duration = expiry.getExpiryForAccess();
         } catch (RuntimeException e) {
             return;
         }
-        if (duration != null) {
-            if (duration.isZero()) {
-                boolean unused = space.remove(stored);
-            } else {
-                space.expire(
-                        stored,
-                        duration.isEternal()
-                                ? null
-                                : Instant.ofEpochMilli(duration.getAdjustedTime(System.currentTimeMillis())));
-            }
+        if (duration != null && duration.isZero()) {
+            boolean unused = space.remove(stored);
+        } else if (duration != null) {
+            space.extend(stored, hit.entry(), convert(duration));
         }
     }
 
-    /** Keeps a value; returns whether it is there now. Under the lock of the key, like what follows. */
-    boolean keep(K key, byte[] stored, V value, byte[] encoded) {
-        boolean there = space.contains(stored);
-        V before = there && !listeners.isEmpty() ? find(stored) : null;
-        WriteOptions how = living(there);
-        if (how == null) {
+    /**
+     * Stores a value, and returns false if it expired at once. The caller holds the key's lock, as for what follows.
+     */
+    boolean keep(K key, CacheKey stored, V value, byte[] encoded) {
+        return keep(key, stored, value, encoded, CacheSpace.ANY_GENERATION);
+    }
+
+    /** As above, but skips a value that was loaded before the last clear. */
+    boolean keep(K key, CacheKey stored, V value, byte[] encoded, long generation) {
+        V before = listeners.isEmpty() ? null : find(stored);
+        StoredEntry previous = space.find(stored, false);
+        Lifetime lifetime = lifetime(previous);
+        if (lifetime == null) {
             boolean unused = space.remove(stored);
             return false;
         }
-        space.put(stored, encoded, how);
-        if (!listeners.isEmpty()) {
-            listeners.tell(there ? EventType.UPDATED : EventType.CREATED, key, value, before);
+        if (space.put(stored, encoded, lifetime, generation) && !listeners.isEmpty()) {
+            listeners.tell(previous != null ? EventType.UPDATED : EventType.CREATED, key, value, before);
         }
         return true;
     }
 
-    boolean drop(K key, byte[] stored, long begun) {
+    boolean drop(K key, CacheKey stored, long begun) {
         V before = listeners.isEmpty() ? null : find(stored);
-        boolean there = space.remove(stored);
-        if (there) {
+        // The store alone would also count an entry that is past its deadline.
+        boolean existed = space.find(stored, false) != null && space.remove(stored);
+        if (existed) {
             statistics.removals.add(begun);
             if (before != null) {
                 listeners.tell(EventType.REMOVED, key, before, before);
             }
         }
-        return there;
+        return existed;
     }
 
     void write(K key, V value) {
@@ -204,36 +210,88 @@ final class JCacheEntries<K, V> {
         }
     }
 
-    /** The value of a key that was absent, from the loader if there is one. */
+    /** Loads a key that was missed, unless another thread has done so meanwhile. */
     @Nullable
-    V load(K key, byte[] stored) {
+    V load(K key, CacheKey stored) {
         CacheLoader<K, V> source = loader;
         return source == null
                 ? null
-                : space.locked(stored, () -> {
-                    V there = find(stored);
-                    if (there != null) {
-                        return there;
+                : space.locks.locked(stored, () -> {
+                    V present = find(stored);
+                    if (present != null) {
+                        return present;
                     }
+                    long generation = space.generation();
                     V loaded = loading(() -> source.load(key));
-                    return loaded != null && keep(key, stored, loaded, encoded(loaded)) ? loaded : null;
+                    return loaded != null && keep(key, stored, loaded, encoded(loaded), generation) ? loaded : null;
                 });
     }
 
-    /** Does what an entry processor has asked for. */
-    void apply(JCacheEntry<K, V> entry, byte[] stored, long begun) {
+    /** Loads the keys that were missed with one call of the loader. */
+    Map<K, V> load(Map<K, CacheKey> missed) {
+        Map<K, V> found = new HashMap<>();
+        CacheLoader<K, V> source = loader;
+        if (source == null) {
+            return found;
+        }
+        space.locks.locked(missed.values(), () -> {
+            Set<K> absent = new LinkedHashSet<>();
+            missed.forEach((key, stored) -> {
+                V present = find(stored);
+                if (present == null) {
+                    absent.add(key);
+                } else {
+                    found.put(key, present);
+                }
+            });
+            long generation = space.generation();
+            Map<K, V> loaded = loadAll(source, absent);
+            missed.forEach((key, stored) -> {
+                V value = found.containsKey(key) ? null : loaded.get(key);
+                if (value != null && keep(key, stored, value, encoded(value), generation)) {
+                    found.put(key, value);
+                }
+            });
+        });
+        return found;
+    }
+
+    /** Implements {@link Cache#loadAll}. Holds no lock while the loader runs. */
+    void preload(CacheLoader<K, V> source, Map<K, CacheKey> keys, boolean replace) {
+        if (!replace) {
+            keys.values().removeIf(this::contains);
+        }
+        long generation = space.generation();
+        loadAll(source, keys.keySet()).forEach((key, value) -> {
+            if (value != null) {
+                CacheKey stored = stored(key);
+                byte[] encoded = encoded(value);
+                boolean unused = space.locks.locked(
+                        stored, () -> (replace || !contains(stored)) && keep(key, stored, value, encoded, generation));
+            }
+        });
+    }
+
+    private Map<K, V> loadAll(CacheLoader<K, V> source, Set<K> keys) {
+        return keys.isEmpty() ? Map.of() : loading(() -> Objects.requireNonNullElse(source.loadAll(keys), Map.of()));
+    }
+
+    /** Applies what an entry processor did to the entry that it was given in the stated generation. */
+    void apply(JCacheEntry<K, V> entry, CacheKey stored, @Nullable Hit hit, long generation, long begun) {
         K key = entry.getKey();
         V value = entry.value();
         switch (entry.change()) {
             case NONE -> {}
-            case READ -> accessed(stored);
-            case LOADED, SET -> {
+            case READ -> accessed(stored, Objects.requireNonNull(hit));
+            case LOADED -> {
+                V loaded = Objects.requireNonNull(value);
+                boolean unused = keep(key, stored, loaded, encoded(loaded), generation);
+            }
+            case SET -> {
                 V next = Objects.requireNonNull(value);
                 byte[] encoded = encoded(next);
-                if (entry.change() == JCacheEntry.Change.SET) {
-                    write(key, next);
-                }
-                if (keep(key, stored, next, encoded) && entry.change() == JCacheEntry.Change.SET) {
+                write(key, next);
+                if (keep(key, stored, next, encoded)) {
                     statistics.puts.add(begun);
                 }
             }
@@ -246,7 +304,7 @@ final class JCacheEntries<K, V> {
 
     /** Has the writer do what is pending, then the cache what the writer has done: it takes that out of its list. */
     <T> void each(
-            Map<K, byte[]> stored,
+            Map<K, CacheKey> stored,
             List<T> pending,
             Function<? super T, ? extends K> keyOf,
             BiConsumer<CacheWriter<K, V>, List<T>> write,

@@ -8,6 +8,7 @@ import java.time.format.DateTimeParseException;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.Properties;
 import java.util.TreeMap;
 import javax.cache.Cache;
@@ -56,10 +57,13 @@ final class JCacheManager implements CacheManager {
             throw new CacheException("there is a cache " + name + " already");
         }
         CacheOptions options = options(name);
-        options = options.classes(options.classes() + ";" + copy.getKeyType().getName() + ";"
-                + copy.getValueType().getName());
+        options = options.classes(String.join(
+                ";",
+                options.classes(),
+                Serialization.elementType(copy.getKeyType()).getName(),
+                Serialization.elementType(copy.getValueType()).getName()));
         JCache<K, V> cache =
-                new JCache<>(this, name, copy, new CacheSpace(store(), "cache/" + name, options.maxBytes()), options);
+                new JCache<>(this, name, copy, new CacheSpace(store(), name, options, loader, true), options);
         caches.put(name, cache);
         return cache;
     }
@@ -84,9 +88,9 @@ final class JCacheManager implements CacheManager {
     }
 
     private CacheOptions options(String cache) {
-        CacheOptions options = CacheOptions.defaults().classes(property(cache, "classes", ""));
-        String maxBytes = property(cache, "maxBytes", "");
-        String timeToLive = property(cache, "timeToLive", "");
+        CacheOptions options = CacheOptions.defaults().classes(property(cache, "classes"));
+        String maxBytes = property(cache, "maxBytes");
+        String timeToLive = property(cache, "timeToLive");
         try {
             options = maxBytes.isEmpty() ? options : options.maxBytes(Long.parseLong(maxBytes));
             return timeToLive.isEmpty() ? options : options.timeToLive(Duration.parse(timeToLive));
@@ -98,9 +102,20 @@ final class JCacheManager implements CacheManager {
         }
     }
 
-    private String property(String cache, String name, String other) {
-        String common = properties.getProperty(name, System.getProperty("stave.cache." + name, other));
-        return properties.getProperty(cache + "." + name, common);
+    /** The first of: the manager's property for the cache, for all caches, and the same two as system properties. */
+    private String property(String cache, String name) {
+        return property(properties, cache + "." + name)
+                .or(() -> property(properties, name))
+                .or(() -> property(System.getProperties(), "stave.cache." + cache + "." + name))
+                .or(() -> property(System.getProperties(), "stave.cache." + name))
+                .orElse("");
+    }
+
+    /** {@code getProperty} ignores values that are not strings, and {@code get} ignores the defaults. */
+    private static Optional<String> property(Properties from, String name) {
+        return Optional.ofNullable(from.get(name))
+                .or(() -> Optional.ofNullable(from.getProperty(name)))
+                .map(value -> value.toString().strip());
     }
 
     @Override
@@ -139,6 +154,8 @@ final class JCacheManager implements CacheManager {
         if (cache != null) {
             cache.clear();
             cache.close();
+        } else {
+            CacheSpace.destroy(store(), name); // an earlier run, or a cache that was closed, may have left entries
         }
     }
 

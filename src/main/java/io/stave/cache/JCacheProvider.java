@@ -21,17 +21,20 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>The URI names the directory of the store, by default {@code stave-cache} in the working directory. The store is
  * opened for the first cache and closed with the manager; what it holds is there again for the next one, until
- * {@code destroyCache}. These properties say the same as {@link CacheOptions}, for all caches, or with the name of a
- * cache and a dot before them for that one:
+ * {@code destroyCache}. These properties correspond to {@link CacheOptions}. They apply to all caches, or to one if
+ * prefixed with its name and a dot. A value may be a string or an object such as a {@code Long} or a {@code Duration}.
  *
  * <ul>
- *   <li>{@code timeToLive}, such as {@code PT10M}, for what the {@code ExpiryPolicy} lets live for ever
+ *   <li>{@code timeToLive}, such as {@code PT10M}, for entries that the {@code ExpiryPolicy} makes eternal
  *   <li>{@code maxBytes}
- *   <li>{@code classes}; those that the configuration of a cache names as its types are allowed already
+ *   <li>{@code classes}; the key and value types in a cache's configuration are allowed already
  * </ul>
  *
- * <p>What is not given here is taken from the system properties with {@code stave.cache.} before these names. A store
- * has one manager at a time: managers for several class loaders need a URI each.
+ * <p>Missing properties are taken from system properties with the prefix {@code stave.cache.}. A store has one manager
+ * at a time, so managers for different class loaders need different URIs.
+ *
+ * <p>The {@linkplain io.stave.cache package description} says which keys are supported. Reads that extend an entry's
+ * life by less than a second, and by less than 1/64 of the access expiry, are not recorded.
  *
  * <p>Caches keep values, never references. Each operation on a key is atomic, its loader, writer, entry processor and
  * listeners included: they run while other threads that change the key wait. Listeners are told on the thread that made

@@ -4,38 +4,38 @@ import io.stave.Codec;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
-import java.io.InputStream;
+import java.io.NotSerializableException;
 import java.io.ObjectInputFilter;
 import java.io.ObjectInputStream;
 import java.io.ObjectOutputStream;
 import java.io.ObjectStreamClass;
 import java.io.OutputStream;
-import java.util.ArrayList;
+import java.io.Serializable;
 import java.util.Arrays;
 import java.util.Collection;
 import java.util.HashMap;
-import java.util.LinkedHashMap;
+import java.util.HashSet;
 import java.util.LinkedHashSet;
-import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
-import java.util.SortedMap;
-import java.util.SortedSet;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Turns the keys and values of a cache into bytes. The first byte says how; strings and numbers have short forms.
+ * Converts the keys and values of a cache to bytes and back. The first byte identifies the encoding: strings and
+ * integers have compact ones, and everything else uses the configured codec or Java serialization.
  *
- * <p>Java's serialization serves for the rest. Reading makes only objects of classes that the
- * {@linkplain CacheOptions#classes options} allow, and writing refuses others, so that a class that was forgotten is
- * found at the first put.
+ * <p>Only {@linkplain CacheOptions#classes allowed classes} are deserialized from the store. Writing rejects other
+ * classes too, so that a missing pattern shows at the first put.
  */
 final class Serialization {
 
-    /** Values, without what runs code or asks a network when it is read, as {@link java.net.URL} does. */
-    private static final String ALLOWED =
-            "java.lang.*;java.util.*;java.util.concurrent.*;java.util.concurrent.atomic.*;"
-                    + "java.time.*;java.time.chrono.*;java.math.*;java.net.URI;";
+    /** Data classes only. {@code java.net.URL} is missing because deserializing it can query DNS. */
+    private static final String ALLOWED_BY_DEFAULT = "java.lang.*;java.math.*;java.time.**;java.text.*;java.sql.*;"
+            + "java.util.*;java.util.concurrent.**;java.util.regex.*;java.io.*;java.nio.**;java.net.URI;java.net.Inet*;"
+            + "sun.util.calendar.*;sun.util.BuddhistCalendar;"
+            + "org.springframework.cache.interceptor.SimpleKey;org.springframework.cache.support.NullValue;";
 
     private static final byte NULL = 0;
     private static final byte OBJECT = 1;
@@ -48,50 +48,45 @@ final class Serialization {
     private final @Nullable Codec<Object> codec;
     private final @Nullable ClassLoader loader;
 
-    /** The class loader is that of the application, or null for the one of the thread. */
+    /** A null loader stands for the context class loader of the reading thread. */
     Serialization(CacheOptions options, @Nullable ClassLoader loader) {
-        String own = options.classes();
-        this.filter = ObjectInputFilter.Config.createFilter(
-                (own.isEmpty() || own.endsWith(";") ? own : own + ";") + ALLOWED + "!*");
+        String configured = Arrays.stream(options.classes().split(";", -1))
+                .map(String::strip)
+                .collect(Collectors.joining(";"));
+        this.filter = ObjectInputFilter.Config.createFilter(configured + ";" + ALLOWED_BY_DEFAULT + "!*");
         this.codec = options.codec();
         this.loader = loader;
     }
 
     byte[] encode(@Nullable Object value) {
-        return value != null && codec != null ? tagged(BY_CODEC, codec.encode(value)) : encode(value, false, true);
-    }
-
-    /**
-     * The bytes of a key: the same for all keys that are equal.
-     *
-     * @param isRead whether it will be decoded, and so must be of an allowed class
-     */
-    byte[] encodeKey(Object key, boolean isRead) {
-        return encode(key, true, isRead);
-    }
-
-    private byte[] encode(@Nullable Object value, boolean isKey, boolean isRead) {
         if (value == null) {
             return new byte[] {NULL};
-        } else if (value instanceof Long number) {
+        } else if (codec != null) {
+            return tagged(BY_CODEC, codec.encode(value));
+        }
+        byte[] compact = compact(value);
+        if (compact != null) {
+            return compact;
+        }
+        Graph graph = new Graph(value, false);
+        requireAllowed(graph.classes());
+        return graph.bytes();
+    }
+
+    /** Returns the compact encoding, or null if the object has none. */
+    static byte @Nullable [] compact(Object object) {
+        if (object instanceof Long number) {
             return tagged(LONG, Codec.LONG.encode(number));
-        } else if (value instanceof Integer number) {
+        } else if (object instanceof Integer number) {
             return tagged(INTEGER, Codec.INTEGER.encode(number));
-        } else if (value instanceof String text) {
+        } else if (object instanceof String text) {
             try {
                 return tagged(STRING, Codec.STRING.encode(text));
             } catch (IllegalArgumentException e) {
-                // Half a surrogate pair, which Java's own form can hold.
+                return null; // UTF-8 cannot hold an unpaired surrogate
             }
         }
-        ByteArrayOutputStream bytes = new ByteArrayOutputStream();
-        bytes.write(OBJECT);
-        try (ObjectOutputStream out = new Writer(bytes, isKey, isRead)) {
-            out.writeObject(value);
-        } catch (IOException e) {
-            throw new IllegalArgumentException("a " + value.getClass().getName() + " cannot be serialized: " + e, e);
-        }
-        return bytes.toByteArray();
+        return null;
     }
 
     private static byte[] tagged(byte tag, byte[] bytes) {
@@ -101,108 +96,167 @@ final class Serialization {
         return tagged;
     }
 
-    /**
-     * Reads what {@link #encode} wrote.
-     *
-     * @throws IllegalArgumentException if that was with other classes, or another codec, than there are now
-     */
+    void requireAllowed(Collection<Class<?>> classes) {
+        for (Class<?> type : classes) {
+            if (filter.checkInput(new ClassQuery(type)) == ObjectInputFilter.Status.REJECTED) {
+                throw new IllegalArgumentException(type.getName()
+                        + " is not allowed in this cache: add it to CacheOptions.classes, or use a codec for values");
+            }
+        }
+    }
+
+    /** Bytes that this version of the application cannot decode, usually because its classes or codec changed. */
+    static final class UnreadableException extends Exception {
+        private static final long serialVersionUID = 1L;
+
+        UnreadableException(Throwable cause) {
+            super(cause);
+        }
+    }
+
     @Nullable
-    Object decode(byte[] bytes) {
-        byte[] rest = Arrays.copyOfRange(bytes, 1, bytes.length);
-        switch (bytes[0]) {
-            case NULL:
-                return null;
-            case LONG:
-                return Codec.LONG.decode(rest);
-            case INTEGER:
-                return Codec.INTEGER.decode(rest);
-            case STRING:
-                return Codec.STRING.decode(rest);
-            case BY_CODEC:
-                if (codec == null) {
-                    throw new IllegalArgumentException("this value was written with a codec, and now there is none");
+    Object decode(byte[] bytes) throws UnreadableException {
+        return decode(bytes, Map.of(), filter);
+    }
+
+    /** Decodes a stored key, which may also contain enums and the {@code trusted} classes. */
+    Object decodeKey(byte[] bytes, Map<String, Class<?>> trusted) throws UnreadableException {
+        Object key = decode(bytes, trusted, query -> {
+            Class<?> type = query.serialClass() == null ? Object.class : elementType(query.serialClass());
+            return Enum.class.isAssignableFrom(type) || trusted.containsKey(type.getName())
+                    ? ObjectInputFilter.Status.ALLOWED
+                    : filter.checkInput(query);
+        });
+        if (key == null) {
+            throw new UnreadableException(new IOException("a stored key is null"));
+        }
+        return key;
+    }
+
+    /** Deserializes a graph that never left this JVM and so needs no filter, and adds the classes this takes to it. */
+    @Nullable
+    Object copy(Graph graph) throws UnreadableException {
+        Map<String, Class<?>> known = new HashMap<>();
+        graph.classes().forEach(type -> known.put(type.getName(), type));
+        return decode(graph.bytes(), known, query -> {
+            if (query.serialClass() != null) {
+                graph.classes().add(query.serialClass());
+            }
+            return ObjectInputFilter.Status.ALLOWED;
+        });
+    }
+
+    static Class<?> elementType(Class<?> type) {
+        return type.isArray() ? elementType(type.getComponentType()) : type;
+    }
+
+    private @Nullable Object decode(byte[] bytes, Map<String, Class<?>> known, ObjectInputFilter allowed)
+            throws UnreadableException {
+        try {
+            byte[] body = Arrays.copyOfRange(bytes, 1, bytes.length);
+            return switch (bytes[0]) {
+                case NULL -> null;
+                case LONG -> Codec.LONG.decode(body);
+                case INTEGER -> Codec.INTEGER.decode(body);
+                case STRING -> Codec.STRING.decode(body);
+                case BY_CODEC ->
+                    Objects.requireNonNull(
+                            Objects.requireNonNull(codec, "no codec").decode(body));
+                case OBJECT -> deserialize(body, known, allowed);
+                default -> throw new IOException("unknown encoding " + bytes[0]);
+            };
+        } catch (Exception | LinkageError | AssertionError e) {
+            // Codecs and readObject methods are application code, and may throw anything at outdated bytes.
+            throw new UnreadableException(e);
+        }
+    }
+
+    private @Nullable Object deserialize(byte[] bytes, Map<String, Class<?>> known, ObjectInputFilter allowed)
+            throws IOException, ClassNotFoundException {
+        try (ObjectInputStream in = new ObjectInputStream(new ByteArrayInputStream(bytes)) {
+            @Override
+            protected Class<?> resolveClass(ObjectStreamClass description) throws IOException, ClassNotFoundException {
+                Class<?> type = known.get(description.getName());
+                ClassLoader from = loader == null ? Thread.currentThread().getContextClassLoader() : loader;
+                try {
+                    return type != null ? type : Class.forName(description.getName(), false, from);
+                } catch (ClassNotFoundException e) {
+                    return super.resolveClass(description); // also resolves primitive types
                 }
-                return codec.decode(rest);
-            default:
-                try (ObjectInputStream in = new Reader(new ByteArrayInputStream(rest))) {
-                    return in.readObject();
-                } catch (IOException | ClassNotFoundException | ClassCastException e) {
-                    throw new IllegalArgumentException("the classes have changed since this was written: " + e, e);
-                }
+            }
+        }) {
+            in.setObjectInputFilter(allowed);
+            return in.readObject();
         }
     }
 
-    private final class Reader extends ObjectInputStream {
-        Reader(InputStream in) throws IOException {
-            super(in);
-            setObjectInputFilter(filter);
+    /** A serialized object graph and the classes in it. */
+    static final class Graph {
+        private final Set<Class<?>> classes = new LinkedHashSet<>();
+        private final Set<Class<?>> instantiated = new HashSet<>();
+        private final byte[] bytes;
+
+        /** In a key, collection views that are not serializable are replaced with equal copies. */
+        Graph(Object root, boolean isKey) {
+            ByteArrayOutputStream buffer = new ByteArrayOutputStream();
+            buffer.write(OBJECT);
+            try (ObjectOutputStream out = new Writer(buffer, isKey)) {
+                out.writeObject(root);
+            } catch (IOException e) {
+                String reason =
+                        e instanceof NotSerializableException ? e.getMessage() + " is not Serializable" : e.toString();
+                throw new IllegalArgumentException(
+                        "cannot serialize a cache " + (isKey ? "key" : "value") + " of "
+                                + root.getClass().getTypeName() + ": " + reason,
+                        e);
+            }
+            this.bytes = buffer.toByteArray();
         }
 
-        @Override
-        protected Class<?> resolveClass(ObjectStreamClass description) throws IOException, ClassNotFoundException {
-            ClassLoader from = loader == null ? Thread.currentThread().getContextClassLoader() : loader;
-            try {
-                return Class.forName(description.getName(), false, from);
-            } catch (ClassNotFoundException e) {
-                return super.resolveClass(description); // the name of a primitive type
+        byte[] bytes() {
+            return bytes;
+        }
+
+        Set<Class<?>> classes() {
+            return classes;
+        }
+
+        /** Whether a key contains an enum or a {@code Class}, whose hash codes differ between JVM runs. */
+        boolean hasIdentityHashes() {
+            // A class that is described in the stream without an instance is there as a Class object.
+            return classes.stream()
+                    .anyMatch(type -> type.isEnum() || instantiated.stream().noneMatch(type::isAssignableFrom));
+        }
+
+        private final class Writer extends ObjectOutputStream {
+            Writer(OutputStream out, boolean isKey) throws IOException {
+                super(out);
+                boolean unused = enableReplaceObject(isKey);
+            }
+
+            // Must not throw: after a failure the stream serializes the exception, which would hide the cause.
+            @Override
+            protected void annotateClass(Class<?> type) {
+                classes.add(type);
+            }
+
+            @Override
+            protected void annotateProxyClass(Class<?> type) {
+                classes.add(type);
+            }
+
+            @Override
+            protected Object replaceObject(Object object) {
+                Object copy = object instanceof Serializable ? null : KeyDigest.plainCopy(object);
+                Object written = copy == null ? object : copy;
+                instantiated.add(written.getClass());
+                return written;
             }
         }
     }
 
-    /**
-     * Refuses what could not be read again. Of keys it makes one form for all that are equal: lists are of one class,
-     * sets and maps in one order, and what occurs twice is written once, whether it is one object or two.
-     */
-    private final class Writer extends ObjectOutputStream {
-        private final Map<Object, Object> written = new HashMap<>();
-        private final boolean isRead;
-
-        Writer(OutputStream out, boolean isKey, boolean isRead) throws IOException {
-            super(out);
-            this.isRead = isRead;
-            boolean unused = enableReplaceObject(isKey);
-        }
-
-        @Override
-        protected void annotateClass(Class<?> type) {
-            if (isRead && filter.checkInput(new Asked(type)) == ObjectInputFilter.Status.REJECTED) {
-                throw new IllegalArgumentException("the cache reads no " + type.getName()
-                        + ", and so keeps none: allow it with CacheOptions.classes, or choose a codec");
-            }
-        }
-
-        @Override
-        protected void annotateProxyClass(Class<?> type) {
-            annotateClass(type);
-        }
-
-        @Override
-        protected Object replaceObject(Object object) {
-            return written.computeIfAbsent(object, this::normal);
-        }
-
-        private Object normal(Object object) {
-            if (object instanceof List<?> list) {
-                return new ArrayList<>(list);
-            } else if (object instanceof Set<?> set && !(object instanceof SortedSet)) {
-                return new LinkedHashSet<>(sorted(set));
-            } else if (object instanceof Map<?, ?> map && !(object instanceof SortedMap)) {
-                Map<@Nullable Object, @Nullable Object> ordered = new LinkedHashMap<>();
-                sorted(map.keySet()).forEach(key -> ordered.put(key, map.get(key)));
-                return ordered;
-            }
-            return object;
-        }
-
-        private List<@Nullable Object> sorted(Collection<?> elements) {
-            List<@Nullable Object> sorted = new ArrayList<>(elements);
-            sorted.sort((one, other) -> Arrays.compare(encode(one, true, isRead), encode(other, true, isRead)));
-            return sorted;
-        }
-    }
-
-    /** Asks the filter about a class as if it were read. */
-    private record Asked(Class<?> serialClass) implements ObjectInputFilter.FilterInfo {
+    /** Asks a filter about a class alone. */
+    private record ClassQuery(Class<?> serialClass) implements ObjectInputFilter.FilterInfo {
         @Override
         public long arrayLength() {
             return -1;

@@ -1,21 +1,32 @@
 package io.stave.cache;
 
 import io.stave.Stave;
-import io.stave.WriteOptions;
+import io.stave.cache.CacheSpace.Hit;
+import java.time.Duration;
+import java.util.Map;
+import java.util.Objects;
 import java.util.concurrent.Callable;
+import java.util.concurrent.CancellationException;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.springframework.cache.support.AbstractValueAdaptingCache;
-import org.springframework.cache.support.NullValue;
 
-/** One cache of a {@link SpringCacheManager}. */
+/**
+ * One cache of a {@link SpringCacheManager}.
+ *
+ * <p>The first caller that misses a key registers a load and runs the loader on its own thread, holding no lock. Other
+ * callers share the result. A put, evict or clear unregisters the load: its callers still get the value, but it is not
+ * cached, because it may predate the change.
+ */
 final class SpringCache extends AbstractValueAdaptingCache {
     private final String name;
     private final CacheSpace space;
-    private final Serialization form;
-    private final WriteOptions how;
+    private final @Nullable Duration timeToLive;
+    private final Map<CacheKey, Load> loads = new ConcurrentHashMap<>();
     private final LongAdder hits = new LongAdder();
     private final LongAdder misses = new LongAdder();
     private final LongAdder puts = new LongAdder();
@@ -23,11 +34,8 @@ final class SpringCache extends AbstractValueAdaptingCache {
     SpringCache(Stave store, String name, CacheOptions options) {
         super(true);
         this.name = name;
-        this.space = new CacheSpace(store, "cache/" + name, options.maxBytes());
-        this.form = new Serialization(options, null);
-        this.how = options.timeToLive() == null
-                ? CacheSpace.UNFORCED
-                : CacheSpace.UNFORCED.timeToLive(options.timeToLive());
+        this.space = new CacheSpace(store, name, options, null, false);
+        this.timeToLive = options.timeToLive();
     }
 
     SpringCacheManager.Statistics statistics() {
@@ -44,86 +52,86 @@ final class SpringCache extends AbstractValueAdaptingCache {
         return space;
     }
 
-    private byte[] stored(Object key) {
-        return form.encodeKey(key, false);
-    }
-
     @Override
     protected @Nullable Object lookup(Object key) {
-        Object found = find(stored(key));
-        (found == null ? misses : hits).increment();
-        return found;
+        Hit hit = findAndCount(space.key(key));
+        return hit == null ? null : toStoreValue(hit.value());
     }
 
-    /** The value, {@link NullValue} for one that is null, and null for none. */
-    private @Nullable Object find(byte[] key) {
-        byte[] value = space.get(key);
-        if (value == null) {
-            return null;
-        }
-        try {
-            return toStoreValue(form.decode(value));
-        } catch (IllegalArgumentException e) {
-            // A release before this one of the application has put it.
-            boolean unused = space.remove(key);
-            return null;
-        }
+    private @Nullable Hit findAndCount(CacheKey key) {
+        Hit hit = find(key);
+        (hit == null ? misses : hits).increment();
+        return hit;
     }
 
-    private void put(byte[] key, @Nullable Object value) {
-        space.put(key, form.encode(value), how);
-        puts.increment();
+    private @Nullable Hit find(CacheKey key) {
+        return space.get(key, Object.class, true);
+    }
+
+    /** The caller holds the key's lock. */
+    private boolean store(CacheKey key, byte[] value, long generation) {
+        boolean stored = space.put(key, value, Lifetime.fixed(timeToLive), generation);
+        loads.remove(key);
+        if (stored) {
+            puts.increment();
+        }
+        return stored;
     }
 
     @Override
     public void put(Object key, @Nullable Object value) {
-        byte[] stored = stored(key);
-        boolean unused = space.locked(stored, () -> {
-            put(stored, value);
-            return true;
-        });
+        CacheKey cacheKey = space.key(key);
+        byte[] encoded = space.encode(value);
+        boolean unused = space.locks.locked(cacheKey, () -> store(cacheKey, encoded, CacheSpace.ANY_GENERATION));
     }
 
     @Override
     public @Nullable ValueWrapper putIfAbsent(Object key, @Nullable Object value) {
-        byte[] stored = stored(key);
-        return space.locked(stored, () -> {
-            Object found = find(stored);
-            if (found == null) {
-                put(stored, value);
+        CacheKey cacheKey = space.key(key);
+        return space.locks.locked(cacheKey, () -> {
+            Hit hit = find(cacheKey);
+            if (hit != null) {
+                return toValueWrapper(toStoreValue(hit.value()));
             }
-            return toValueWrapper(found);
+            boolean unused = store(cacheKey, space.encode(value), CacheSpace.ANY_GENERATION);
+            return null;
         });
     }
 
     @Override
+    @SuppressWarnings("unchecked")
     public <T> @Nullable T get(Object key, Callable<T> loader) {
-        return load(key, () -> {
-            try {
-                return loader.call();
-            } catch (Exception e) {
-                throw new ValueRetrievalException(key, loader, e);
+        CacheKey cacheKey = space.key(key);
+        Hit hit = findAndCount(cacheKey);
+        if (hit != null) {
+            return (T) hit.value();
+        }
+        while (true) {
+            Load own = new Load(cacheKey);
+            Load running = loads.putIfAbsent(cacheKey, own);
+            // A loader that asks for its own key must not wait for itself.
+            if (running == null || running.loadingThread == Thread.currentThread()) {
+                own.run(() -> CompletableFuture.completedFuture(call(key, loader)));
+                try {
+                    return (T) own.result.join();
+                } catch (CompletionException e) {
+                    throw e.getCause() instanceof RuntimeException cause ? cause : e;
+                }
             }
-        });
+            try {
+                return (T) running.result.join();
+            } catch (CompletionException | CancellationException e) {
+                // That failure belongs to another caller. Try again with this caller's loader.
+            }
+        }
     }
 
-    /** Of all threads that miss a key one loads it, and the others wait. */
-    @SuppressWarnings("unchecked")
-    private <T> @Nullable T load(Object key, Supplier<T> loader) {
-        Object found = lookup(key);
-        if (found != null) {
-            return (T) fromStoreValue(found);
+    private static <T> T call(Object key, Callable<T> loader) {
+        try {
+            return loader.call();
+        } catch (Exception e) {
+            throw new ValueRetrievalException(key, loader, e);
         }
-        byte[] stored = stored(key);
-        return space.locked(stored, () -> {
-            Object loaded = find(stored);
-            if (loaded != null) {
-                return (T) fromStoreValue(loaded);
-            }
-            T value = loader.get();
-            put(stored, value);
-            return value;
-        });
     }
 
     @Override
@@ -133,8 +141,20 @@ final class SpringCache extends AbstractValueAdaptingCache {
     }
 
     @Override
+    @SuppressWarnings("unchecked")
     public <T> CompletableFuture<T> retrieve(Object key, Supplier<CompletableFuture<T>> loader) {
-        return CompletableFuture.supplyAsync(() -> load(key, () -> loader.get().join()));
+        CacheKey cacheKey = space.key(key);
+        Hit hit = findAndCount(cacheKey);
+        if (hit != null) {
+            return (CompletableFuture<T>) CompletableFuture.completedFuture(hit.value());
+        }
+        Load own = new Load(cacheKey);
+        Load running = loads.putIfAbsent(cacheKey, own);
+        if (running == null) {
+            own.run(loader);
+        }
+        // A copy, so that a caller who cancels does not cancel the others.
+        return (CompletableFuture<T>) (running == null ? own : running).result.copy();
     }
 
     @Override
@@ -144,11 +164,64 @@ final class SpringCache extends AbstractValueAdaptingCache {
 
     @Override
     public boolean evictIfPresent(Object key) {
-        return space.remove(stored(key));
+        CacheKey cacheKey = space.key(key);
+        return space.locks.locked(cacheKey, () -> {
+            boolean existed = space.remove(cacheKey);
+            loads.remove(cacheKey);
+            return existed;
+        });
     }
 
     @Override
     public void clear() {
         space.clear();
+        loads.clear();
+    }
+
+    /** A load in flight. It is unregistered before its result completes. */
+    private final class Load {
+        final CompletableFuture<@Nullable Object> result = new CompletableFuture<>();
+        volatile @Nullable Thread loadingThread;
+        private final CacheKey key;
+        private final long generation = space.generation();
+
+        Load(CacheKey key) {
+            this.key = key;
+        }
+
+        /** Calls the loader, and rethrows what it throws. */
+        void run(Supplier<? extends CompletableFuture<?>> loader) {
+            loadingThread = Thread.currentThread();
+            try {
+                Hit hit = find(key); // another load may have finished since the miss
+                if (hit != null) {
+                    finish(hit.value(), null);
+                } else {
+                    CompletableFuture<?> unused = Objects.requireNonNull(loader.get(), "the loader returned no future")
+                            .thenApply(this::cache)
+                            .whenComplete(this::finish);
+                }
+            } catch (Throwable e) {
+                finish(null, e);
+                throw e;
+            } finally {
+                loadingThread = null;
+            }
+        }
+
+        private @Nullable Object cache(@Nullable Object value) {
+            byte[] encoded = space.encode(value);
+            boolean unused = space.locks.locked(key, () -> loads.get(key) == this && store(key, encoded, generation));
+            return value;
+        }
+
+        private void finish(@Nullable Object value, @Nullable Throwable failure) {
+            loads.remove(key, this);
+            if (failure == null) {
+                result.complete(value);
+            } else {
+                result.completeExceptionally(failure);
+            }
+        }
     }
 }

@@ -10,21 +10,23 @@ import org.springframework.cache.Cache;
 import org.springframework.cache.CacheManager;
 
 /**
- * The caches of Spring's {@code @Cacheable} in a store. A bean of this class is all that an application with
- * {@code @EnableCaching} needs:
+ * Keeps the caches of Spring's {@code @Cacheable} in a store:
  *
  * <pre>{@code
  * @Bean
- * CacheManager caches(Stave store) {
- *     return new SpringCacheManager(store, CacheOptions.defaults().timeToLive(Duration.ofMinutes(10)))
- *             .cache("prices", CacheOptions.defaults().maxBytes(100 << 20).classes("com.shop.*"));
+ * CacheManager cacheManager(Stave store) {
+ *     CacheOptions defaults = CacheOptions.defaults().timeToLive(Duration.ofMinutes(10)).classes("com.shop.**");
+ *     return new SpringCacheManager(store, defaults).cache("prices", defaults.maxBytes(100 << 20));
  * }
  * }</pre>
  *
- * <p>A cache exists once it is asked for, and lies in the {@linkplain Stave#space key space} {@code cache/} with its
- * name. Null is kept like any other value. With {@code @Cacheable(sync = true)} threads that miss the same key wait for
- * one of them to compute it; other keys do not wait. Keys must be serializable, and equal ones are the same whatever
- * their class of list, set or map. A value that the disk has no space for is not kept.
+ * <p>A cache is created on first use, in the {@linkplain Stave#space key space} {@code cache/} plus its name. Only one
+ * manager at a time may use a cache. Null is cached like any other value, and a value that does not fit on the disk is
+ * not cached. The {@linkplain io.stave.cache package description} says which keys are supported.
+ *
+ * <p>With {@code @Cacheable(sync = true)} the first caller that misses a key runs the method on its own thread, and
+ * concurrent callers share the result; if the method returns a future, none of them blocks. A result is not cached if
+ * its key was put or evicted, or the cache cleared, while it was being computed.
  *
  * @since 0.3
  */
@@ -49,7 +51,7 @@ public final class SpringCacheManager implements CacheManager {
      * Gives a cache options of its own.
      *
      * @param name the name of the cache
-     * @param options take the place of the defaults
+     * @param options replace the defaults entirely; derive them from the defaults to keep some
      * @return this manager
      * @throws IllegalStateException if the cache is in use already
      */
@@ -89,7 +91,11 @@ public final class SpringCacheManager implements CacheManager {
      */
     public record Statistics(long hits, long misses, long puts, long evictions) {}
 
-    /** {@return what a cache has done} */
+    /**
+     * {@return what a cache has done}
+     *
+     * @param name the name of the cache
+     */
     public Statistics statistics(String name) {
         return ((SpringCache) getCache(name)).statistics();
     }

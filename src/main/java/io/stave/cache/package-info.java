@@ -7,6 +7,11 @@
  * limit} of the cache, or because a record is damaged. They are written with {@link io.stave.Durability#OS}, and so
  * outlive the process; but a power loss may undo the latest changes, removals among them. Where an old value would do
  * harm after one, clear the cache at the start.
+ *
+ * <p>Keys match when they are {@code equals}, also after a restart, and may have any length. Strings, numbers, enums,
+ * UUIDs, the common {@code java.time} values, and lists, sets, maps and Spring's {@code SimpleKey} made of those need
+ * no heap. Any other key is kept on the heap as a deserialized copy. If that copy does not equal the original or has
+ * another hash code, the key is rejected with an {@link java.lang.IllegalArgumentException} that names its class.
  */
 @NullMarked
 package io.stave.cache;

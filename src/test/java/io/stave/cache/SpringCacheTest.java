@@ -174,7 +174,7 @@ class SpringCacheTest {
         again.put(6, value);
         assertEquals(3, store.space("cache/cache").size());
         again.put(7, "v".repeat(400));
-        assertEquals(0, store.space("cache/cache").size());
+        assertEquals(3, store.space("cache/cache").size(), "an oversized value evicts nothing");
     }
 
     @Test
