@@ -60,7 +60,7 @@ class ArchitectureTest {
             Map.entry("cli", Set.of("hint", "segment", "blob", "manifest", "keydir", "io", "engine.repair")),
             Map.entry("metrics", Set.of()),
             Map.entry("cache", Set.of()),
-            Map.entry("spring", Set.of("metrics")),
+            Map.entry("spring", Set.of("cache", "metrics")),
             Map.entry("service", Set.of()),
             // To make place for a checkpoint where that of another store lies, and to keep expired values in files.
             Map.entry("replica", Set.of("service", "replica.form", "replica.feed", "io")),

@@ -72,7 +72,9 @@ final class KeyDigest {
     private final byte[] digest;
 
     KeyDigest(Object key) {
-        this.digest = digest(key);
+        MessageDigest out = sha256();
+        writeDeep(out, key); // an array that is the whole key matches by content, as it does in a SimpleKey
+        this.digest = out.digest();
     }
 
     /** The digest, which identifies the key only if it has no opaque parts. */

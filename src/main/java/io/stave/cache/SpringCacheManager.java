@@ -2,10 +2,14 @@ package io.stave.cache;
 
 import io.stave.Stave;
 import java.util.Collection;
+import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
+import java.util.TreeSet;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.function.Consumer;
 import org.springframework.cache.Cache;
 import org.springframework.cache.CacheManager;
 
@@ -35,6 +39,7 @@ public final class SpringCacheManager implements CacheManager {
     private final CacheOptions defaults;
     private final Map<String, CacheOptions> options = new ConcurrentHashMap<>();
     private final Map<String, SpringCache> caches = new ConcurrentHashMap<>();
+    private final List<Consumer<String>> listeners = new CopyOnWriteArrayList<>();
 
     /**
      * For one store.
@@ -65,17 +70,30 @@ public final class SpringCacheManager implements CacheManager {
 
     @Override
     public Cache getCache(String name) {
-        SpringCache there = caches.get(name);
-        return there != null
-                ? there
-                : caches.computeIfAbsent(
-                        name, absent -> new SpringCache(store, absent, options.getOrDefault(absent, defaults)));
+        SpringCache cache = caches.get(name);
+        if (cache == null) {
+            cache = caches.computeIfAbsent(
+                    name, absent -> new SpringCache(store, absent, options.getOrDefault(absent, defaults)));
+            listeners.forEach(listener -> listener.accept(name));
+        }
+        return cache;
+    }
+
+    /**
+     * Reports the caches that are in use now, and each further one on the thread that first uses it.
+     *
+     * @param listener receives the name of each cache, more than once if threads race to open it
+     * @since 0.4
+     */
+    public void onCacheOpened(Consumer<String> listener) {
+        listeners.add(Objects.requireNonNull(listener, "listener"));
+        caches.keySet().forEach(listener);
     }
 
     /** {@return the caches that were asked for since the start, and those with options} */
     @Override
     public Collection<String> getCacheNames() {
-        Set<String> names = new java.util.TreeSet<>(options.keySet());
+        Set<String> names = new TreeSet<>(options.keySet());
         names.addAll(caches.keySet());
         return names;
     }

@@ -11,7 +11,8 @@
  * <p>Keys match when they are {@code equals}, also after a restart, and may have any length. Strings, numbers, enums,
  * UUIDs, the common {@code java.time} values, and lists, sets, maps and Spring's {@code SimpleKey} made of those need
  * no heap. Any other key is kept on the heap as a deserialized copy. If that copy does not equal the original or has
- * another hash code, the key is rejected with an {@link java.lang.IllegalArgumentException} that names its class.
+ * another hash code, the key is rejected with an {@link java.lang.IllegalArgumentException} that names its class. An
+ * array of the former types that is the whole key matches by content.
  */
 @NullMarked
 package io.stave.cache;

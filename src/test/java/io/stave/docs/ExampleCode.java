@@ -28,6 +28,7 @@ final class ExampleCode {
     static String run(Path directory, String className, String source, Path argument) throws Exception {
         Path classes = compile(directory, className, source);
         PrintStream out = System.out;
+        ClassLoader contextLoader = Thread.currentThread().getContextClassLoader();
         ByteArrayOutputStream printed = new ByteArrayOutputStream();
         try (URLClassLoader loader =
                         new URLClassLoader(new URL[] {classes.toUri().toURL()}, ExampleCode.class.getClassLoader());
@@ -35,9 +36,11 @@ final class ExampleCode {
             Method main = loader.loadClass(className).getDeclaredMethod("main", String[].class);
             main.setAccessible(true);
             System.setOut(capture);
+            Thread.currentThread().setContextClassLoader(loader);
             main.invoke(null, (Object) new String[] {argument.toString()});
         } finally {
             System.setOut(out);
+            Thread.currentThread().setContextClassLoader(contextLoader);
         }
         return printed.toString(StandardCharsets.UTF_8);
     }

@@ -1,10 +1,12 @@
 package io.stave.docs;
 
+import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.stave.docs.Pages.Block;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.stream.Collectors;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -77,6 +79,76 @@ class GuideExamplesTest {
                     try (Stave opened = Stave.open(Path.of(args[0], "store"), options)) {
                         store = opened;
             """;
+
+    /** Finds the guide's classes by component scanning, as a user's application does. */
+    private static final String APPLICATION = """
+            package com.shop;
+
+            import io.micrometer.core.instrument.*;
+            import io.micrometer.core.instrument.simple.*;
+            import io.stave.*;
+            import io.stave.cache.*;
+            import java.time.*;
+            import org.springframework.boot.*;
+            import org.springframework.boot.autoconfigure.*;
+            import org.springframework.cache.*;
+            import org.springframework.cache.annotation.*;
+            import org.springframework.context.annotation.*;
+            import org.springframework.stereotype.*;
+
+            record Price(int cents) implements java.io.Serializable {}
+
+            @Service
+            class Prices {
+                private int calls;
+
+                @Cacheable("prices")
+                public Price of(String article) {
+                    return new Price(++calls);
+                }
+            }
+
+            @SpringBootApplication
+            class Shop {
+                @Bean
+                MeterRegistry registry() {
+                    return new SimpleMeterRegistry();
+                }
+
+                public static void main(String[] args) {
+                    var application = new SpringApplication(Shop.class);
+                    application.setBannerMode(Banner.Mode.OFF);
+                    application.setLogStartupInfo(false);
+                    application.setRegisterShutdownHook(false);
+                    // Leaves the logging and system properties of the test JVM alone.
+                    application.setListeners(java.util.List.of());
+                    for (int run = 0; run < 2; run++) {
+                        try (var context = application.run("--stave.directory=" + args[0])) {
+                            Prices prices = context.getBean(Prices.class);
+                            prices.of("tea");
+                            int cents = prices.of("tea").cents();
+                            double hits = context.getBean(MeterRegistry.class).get("cache.gets")
+                                    .tags("cache", "prices", "result", "hit").functionCounter().count();
+                            long visits = context.getBean(Visits.class).count("home");
+                            System.out.println("result: cents=" + cents + " hits=" + hits + " visits=" + visits);
+                        }
+                    }
+                }
+            }
+            """;
+
+    @Test
+    void springExamplesWorkInASpringBootApplication(@TempDir Path directory) throws Exception {
+        String examples = Pages.page("docs/GUIDE.md").blocks("java").stream()
+                .map(block -> String.join("\n", block.lines()))
+                .filter(code -> code.contains("@Component") || code.contains("@EnableCaching"))
+                .collect(Collectors.joining("\n"));
+        String printed =
+                ExampleCode.run(directory, "com.shop.Shop", APPLICATION + examples, directory.resolve("store"));
+        assertEquals(
+                List.of("result: cents=1 hits=1.0 visits=1", "result: cents=1 hits=2.0 visits=2"),
+                printed.lines().filter(line -> line.startsWith("result:")).toList());
+    }
 
     @Test
     void compileAndRun(@TempDir Path directory) throws Exception {
