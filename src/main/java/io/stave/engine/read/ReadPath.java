@@ -438,10 +438,26 @@ public final class ReadPath {
         try {
             ensureOpen();
             Segment found = view.segments.unreplaced(segment);
-            return found == null ? -1 : new MappedFile(found.name(), found.mapping()).read(target, position);
+            if (found == null) {
+                return -1;
+            }
+            // The unwritten rest of an active segment is never cached, and must not count as cold.
+            long written = Math.min(target.remaining(), found.length() - position);
+            if (written > 0) {
+                loadIfCold(found, (int) position, (int) written);
+            }
+            return new MappedFile(found.name(), found.mapping()).read(target, position);
         } finally {
             epoch.exit(slot);
         }
+    }
+
+    /**
+     * Spares a random read through a segment's mapping the readahead of a page fault. Code that reads a mapping other
+     * than through this class calls this first, inside the reader epoch.
+     */
+    public void loadIfCold(Segment segment, int offset, int length) {
+        SCRATCH.get().cold.before(directory, segment, offset, length);
     }
 
     /**

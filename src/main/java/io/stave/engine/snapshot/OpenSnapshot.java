@@ -127,10 +127,16 @@ final class OpenSnapshot {
         if (segment == null || segment.minSequence() > point.sequence()) {
             return;
         }
+        loadIfCold(segment, present.offset, present.length);
         long sequence = READER.get().sequence(segment, present.offset, present.length);
         if (sequence <= point.sequence()) {
             undoLog.noteSequence(high, low, sequence);
         }
+    }
+
+    /** Called inside the reader epoch, before a record is read through its mapping. */
+    void loadIfCold(Segment segment, int offset, int length) {
+        snapshots.reads().loadIfCold(segment, offset, length);
     }
 
     // ---- cursors

@@ -169,6 +169,10 @@ public final class Snapshots {
         return new VisibilityCheck(snapshot, keydir, segments, hash, epoch);
     }
 
+    ReadPath reads() {
+        return reads;
+    }
+
     BlobFiles blobs() {
         return blobs;
     }

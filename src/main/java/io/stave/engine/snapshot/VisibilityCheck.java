@@ -8,6 +8,7 @@ import io.stave.keydir.KeyHash;
 import io.stave.keydir.KeyRange;
 import io.stave.keydir.Keydir;
 import io.stave.keydir.Location;
+import io.stave.segment.RecordFormat;
 import io.stave.segment.RecordReader;
 import io.stave.segment.Segment;
 import java.nio.ByteBuffer;
@@ -92,9 +93,11 @@ final class VisibilityCheck {
             return false;
         }
         Segment copy = segments.get(present.segment);
-        return copy != null
-                && copy.minSequence() <= snapshot.point().sequence()
-                && reader.hasSequence(copy, present.offset, present.length, sequence);
+        if (copy == null || copy.minSequence() > snapshot.point().sequence()) {
+            return false;
+        }
+        snapshot.loadIfCold(copy, present.offset, RecordFormat.HEADER_LENGTH);
+        return reader.hasSequence(copy, present.offset, present.length, sequence);
     }
 
     /**

@@ -8,12 +8,16 @@ import static org.junit.jupiter.api.Assumptions.assumeFalse;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.stave.Options;
+import io.stave.ReadOnlyStave;
+import io.stave.Snapshot;
 import io.stave.Stave;
 import io.stave.WriteOptions;
 import io.stave.engine.Engine;
+import io.stave.engine.ReadOnlyEngine;
 import io.stave.engine.support.GateDirectory;
 import io.stave.engine.support.GateDirectory.Act;
 import io.stave.engine.support.LogFile;
+import io.stave.io.CrashState;
 import io.stave.io.Mapping;
 import io.stave.io.ReadableFile;
 import io.stave.io.RealDirectory;
@@ -29,8 +33,11 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** What is done for records that are not in memory, and how often it is asked whether they are. */
 class ColdPageLoaderTest {
@@ -97,7 +104,7 @@ class ColdPageLoaderTest {
     void asksSeldomWhereAllIsThere() {
         read(ColdPageLoader.FIRST_CHECKS);
         assertEquals(ColdPageLoader.FIRST_CHECKS, pages.asked, "at first it does not know");
-        read(10 * (ColdPageLoader.SAMPLE_MASK + 1));
+        read(10 * ColdPageLoader.SAMPLE_PERIOD);
         assertEquals(ColdPageLoader.FIRST_CHECKS + 10, pages.asked);
         assertEquals(0, directory.count(Act.OPEN, name -> true));
     }
@@ -116,14 +123,14 @@ class ColdPageLoaderTest {
         pages.asked = 0;
         read(times);
         assertEquals(times, pages.asked);
-        read(ColdPageLoader.SAMPLE_MASK);
+        read(ColdPageLoader.SAMPLE_PERIOD);
         assertTrue(pages.asked <= times + 1, () -> (pages.asked - times) + " more");
     }
 
     private void readUntilOneIsFoundCold() {
         pages.resident = false;
         int found = reads.size();
-        for (int i = 0; i <= ColdPageLoader.SAMPLE_MASK && reads.size() == found; i++) {
+        for (int i = 0; i < ColdPageLoader.SAMPLE_PERIOD && reads.size() == found; i++) {
             read(1);
         }
         assertEquals(found + 2, reads.size(), "found by the one that is looked at");
@@ -133,8 +140,7 @@ class ColdPageLoaderTest {
     void coldOneFoundByChanceStandsForThoseNobodyLookedAt() {
         read(ColdPageLoader.FIRST_CHECKS);
         readUntilOneIsFoundCold();
-        assertWaryFor(ColdPageLoader.MOST_CHECKS);
-        assertEquals(256 * ColdPageLoader.CHECKS_AFTER_COLD, ColdPageLoader.MOST_CHECKS);
+        assertWaryFor(ColdPageLoader.MAX_CHECKS);
     }
 
     @Test
@@ -148,7 +154,7 @@ class ColdPageLoaderTest {
     void nothingBeyondTheMostIsOwed() {
         pages.resident = false;
         read(1000);
-        assertWaryFor(ColdPageLoader.MOST_CHECKS);
+        assertWaryFor(ColdPageLoader.MAX_CHECKS);
     }
 
     /** Calm between them, a thread would meet hundreds before it found one. */
@@ -200,7 +206,7 @@ class ColdPageLoaderTest {
                 throw new OutOfMemoryError("Cannot reserve 4096 bytes of direct buffer memory");
             }
         });
-        read(2 * ColdPageLoader.SAMPLE_MASK);
+        read(2 * ColdPageLoader.SAMPLE_PERIOD);
         assertEquals(1, pages.asked);
         assertEquals(1, directory.count(Act.OPEN, name -> true));
         assertEquals(List.of(), disk.leaks());
@@ -223,7 +229,7 @@ class ColdPageLoaderTest {
             // What a thread has met before, in other tests, decides when it looks first.
             int opened = cold.count(Act.OPEN, GateDirectory::segment);
             for (int i = 0;
-                    i <= ColdPageLoader.SAMPLE_MASK && cold.count(Act.OPEN, GateDirectory::segment) == opened;
+                    i < ColdPageLoader.SAMPLE_PERIOD && cold.count(Act.OPEN, GateDirectory::segment) == opened;
                     i++) {
                 assertNotNull(store.get(key));
             }
@@ -233,6 +239,61 @@ class ColdPageLoaderTest {
                 assertEquals(before + 1, cold.count(Act.OPEN, GateDirectory::segment), "read " + i);
             }
         }
+    }
+
+    /** An update reads its record twice, and only the first read can be cold. */
+    @ParameterizedTest
+    @ValueSource(ints = {0, 1})
+    void samplingFindsColdRecordsThatAreEachReadTwice(int phase) {
+        read(ColdPageLoader.FIRST_CHECKS + phase);
+        for (int i = 0; i < ColdPageLoader.SAMPLE_PERIOD; i++) {
+            pages.resident = false;
+            read(1);
+            pages.resident = true;
+            read(1);
+        }
+        assertFalse(reads.isEmpty());
+    }
+
+    @Test
+    void snapshotsOrderedReadsAndReadOnlyStoresLoadColdRecords() {
+        SimulatedDirectory files = new SimulatedDirectory();
+        GateDirectory cold = new GateDirectory(files);
+        cold.resident(false);
+        byte[] key = {1};
+        try (Stave store = Engine.open(cold, Options.defaults(), true)) {
+            store.put(key, new byte[10_000]);
+            try (Snapshot snapshot = store.snapshot()) {
+                assertLoads(cold, "snapshot get", () -> snapshot.get(key));
+                assertLoads(cold, "snapshot range", () -> snapshot.prefix(key)
+                        .entries()
+                        .next());
+            }
+            assertLoads(cold, "range", () -> store.prefix(key).entries().next());
+            assertLoads(cold, "reader", () -> store.openReader(key).close());
+        }
+        GateDirectory other = new GateDirectory(files.afterCrash(CrashState.everything()));
+        other.resident(false);
+        try (ReadOnlyStave store = ReadOnlyEngine.open(other, Options.defaults(), true)) {
+            assertLoads(other, "read-only get", () -> store.get(key));
+            assertLoads(
+                    other, "read-only range", () -> store.prefix(key).entries().next());
+        }
+    }
+
+    /** Expects the record of 10,000 bytes to be read through a channel, once sampling has found it cold. */
+    private static void assertLoads(GateDirectory cold, String path, Runnable read) {
+        for (int i = 0; i < ColdPageLoader.SAMPLE_PERIOD; i++) {
+            read.run();
+        }
+        AtomicBoolean loaded = new AtomicBoolean();
+        cold.rule((act, name, position, length) -> {
+            if (act == Act.READ && GateDirectory.segment(name) && length > 10_000) {
+                loaded.set(true);
+            }
+        });
+        read.run();
+        assertTrue(loaded.get(), path);
     }
 
     /** On a file system that gives pages back when asked to. */
