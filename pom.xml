@@ -59,6 +59,8 @@
     <stave.test.excluded>io/stave/compare/**</stave.test.excluded>
 
     <!-- What is tried with the keydir of Chronicle Maps; the profiles "long" and "proof" try all. -->
+    <stave.direct.skip>false</stave.direct.skip>
+    <stave.direct.tests>KeySpaceTest,SnapshotGetTest,SnapshotConcurrencyTest,ChangesBesideWritersTest,BatchesTest,AsyncWritesTest,RestoreTest,ReadOnlyStoreTest</stave.direct.tests>
     <stave.chronicle.skip>false</stave.chronicle.skip>
     <stave.chronicle.tests>KeydirContractTest,KeydirSwitchTest</stave.chronicle.tests>
     <stave.chronicle.all>ChronicleKeydirTest,OffHeapMapTest,KeydirContractTest,KeydirFileTest,KeydirSwitchTest,TwinsTest,KeydirCrashStatesTest</stave.chronicle.all>
@@ -1129,6 +1131,22 @@
                   <test>${stave.chronicle.tests}</test>
                 </configuration>
               </execution>
+              <execution>
+                <!-- Tests on real files, in a JVM that fails if direct memory is left to the garbage collector. -->
+                <id>direct-memory</id>
+                <goals>
+                  <goal>integration-test</goal>
+                  <goal>verify</goal>
+                </goals>
+                <configuration>
+                  <argLine>${stave.test.jit} -XX:+DisableExplicitGC -XX:MaxDirectMemorySize=12m</argLine>
+                  <forkCount>1</forkCount>
+                  <reportsDirectory>${project.build.directory}/direct-memory-reports</reportsDirectory>
+                  <summaryFile>${project.build.directory}/direct-memory-reports/summary.xml</summaryFile>
+                  <skipITs>${stave.direct.skip}</skipITs>
+                  <test>${stave.direct.tests}</test>
+                </configuration>
+              </execution>
             </executions>
           </plugin>
 
@@ -1525,6 +1543,7 @@
         <surefire.failIfNoSpecifiedTests>false</surefire.failIfNoSpecifiedTests>
         <excludedGroups/>
         <stave.test.seconds>0</stave.test.seconds>
+        <stave.direct.skip>true</stave.direct.skip>
         <stave.chronicle.skip>true</stave.chronicle.skip>
         <spotless.check.skip>true</spotless.check.skip>
         <maven.javadoc.skip>true</maven.javadoc.skip>

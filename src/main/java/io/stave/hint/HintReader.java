@@ -181,10 +181,7 @@ public final class HintReader implements AutoCloseable {
         read(new FileWindow(), visitor);
     }
 
-    /**
-     * Does the same with a window that is reused, because the first touch of its memory takes as long as reading some
-     * megabytes.
-     */
+    /** Does the same with the caller's window, to save an allocation for each hint. */
     public void read(FileWindow window, HintVisitor visitor) throws BadHintException {
         try {
             open(window);

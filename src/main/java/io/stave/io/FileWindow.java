@@ -1,6 +1,7 @@
 package io.stave.io;
 
 import java.io.IOException;
+import java.lang.ref.WeakReference;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 import java.util.Objects;
@@ -11,16 +12,27 @@ import org.jspecify.annotations.Nullable;
  * back, each byte once.
  *
  * <p>Reads go through {@link ReadableFile#read} and never through a mapping, so what is in the window is a copy that
- * may be passed to a checksum intrinsic (I9). Reusable for other files, to save the allocation; not thread-safe.
+ * may be passed to a checksum intrinsic (I9). The window is on the heap and no larger than the range being read, so it
+ * may be abandoned without {@link #close}. Reusable for other files, to save the allocation; not thread-safe.
  */
 public final class FileWindow {
 
-    /** The bytes visible at a time, unless a longer range is asked for. */
-    public static final int CAPACITY = 1024 * 1024;
+    /**
+     * The bytes visible at a time, unless a longer range is requested or kept. Small enough for the processor's cache,
+     * and for G1 to allocate as an ordinary object.
+     */
+    public static final int CAPACITY = 256 * 1024;
 
-    private static final int SMALLEST = 4 * 1024;
+    /** The window grows up to this size to hold on to the bytes that were passed to {@link #keep}. */
+    private static final int MAX_KEPT = 1024 * 1024;
 
-    private ByteBuffer buffer = ByteBuffer.allocate(0);
+    private static final ByteBuffer EMPTY = allocate(0);
+
+    private ByteBuffer buffer = EMPTY;
+
+    /** The last buffer that was allocated, so that a closed window can reuse it without keeping it alive. */
+    private WeakReference<ByteBuffer> reusable = new WeakReference<>(EMPTY);
+
     private @Nullable ReadableFile file;
     private long limit;
     private long start;
@@ -36,17 +48,15 @@ public final class FileWindow {
         start = 0;
         filled = 0;
         kept = Long.MAX_VALUE;
-        int wanted = (int) Math.min(CAPACITY, Math.max(SMALLEST, newLimit));
-        if (buffer.capacity() < wanted) {
-            buffer = allocate(wanted);
-        }
+        buffer = Objects.requireNonNullElse(reusable.get(), EMPTY);
     }
 
-    /** Forgets the file, which stays open, and keeps the memory. */
+    /** Forgets the file, which stays open. The memory is reused unless it is garbage collected first. */
     public void close() {
         file = null;
         limit = 0;
         filled = 0;
+        buffer = EMPTY;
     }
 
     /**
@@ -95,12 +105,10 @@ public final class FileWindow {
 
     private void slide(long offset, int length) throws IOException {
         ReadableFile source = Objects.requireNonNull(file, "open a file first");
-        ByteBuffer target = buffer;
-        if (target.capacity() < length) {
-            target = allocate((int) Math.max(length, Math.min(limit, 2L * target.capacity())));
-        }
-        boolean both = kept < offset && offset + length - kept <= target.capacity();
-        long from = both && kept >= start ? kept : offset;
+        boolean keeps =
+                kept >= start && kept < offset && offset + length - kept <= Math.max(MAX_KEPT, buffer.capacity());
+        long from = keeps ? kept : offset;
+        ByteBuffer target = bufferFor((int) (offset + length - from), limit - from);
         int stays = from >= start && from < end() ? (int) (end() - from) : 0;
         if (stays > 0) {
             target.put(0, buffer, position(from), stays);
@@ -117,7 +125,21 @@ public final class FileWindow {
         }
     }
 
+    /** Returns the present buffer, or a larger one. Doubles, so that a growing file causes few allocations. */
+    private ByteBuffer bufferFor(int needed, long remaining) {
+        int capacity = buffer.capacity();
+        if (capacity >= Math.max(needed, Math.min(CAPACITY, remaining))) {
+            return buffer;
+        }
+        long size = needed <= CAPACITY
+                ? Math.min(CAPACITY, Math.max(remaining, 2L * capacity))
+                : Math.max(needed, Math.min(remaining, capacity + Math.min(capacity, MAX_KEPT)));
+        ByteBuffer larger = allocate((int) size);
+        reusable = new WeakReference<>(larger);
+        return larger;
+    }
+
     private static ByteBuffer allocate(int bytes) {
-        return ByteBuffer.allocateDirect(bytes).order(ByteOrder.LITTLE_ENDIAN);
+        return ByteBuffer.allocate(bytes).order(ByteOrder.LITTLE_ENDIAN);
     }
 }

@@ -38,7 +38,9 @@ final class MemoryFile implements Closeable {
     private static final String PREFIX = "memory-";
     private static final String SUFFIX = ".tmp";
     private static final Set<String> IN_MEMORY = Set.of("tmpfs", "ramfs", "devtmpfs", "hugetlbfs");
-    private static final int FILL_STEP = 1 << 20;
+
+    /** Small, because the JDK caches a native buffer of this size for each thread that writes. */
+    private static final int FILL_STEP = 16 * 1024;
 
     /** A region reserves so many times the addresses that are needed, to serve larger allocations later. */
     private static final long ADDRESSES = 4;

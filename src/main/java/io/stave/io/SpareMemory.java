@@ -4,6 +4,7 @@ import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 import java.util.ArrayDeque;
 import java.util.Objects;
+import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -18,17 +19,33 @@ import org.jspecify.annotations.Nullable;
  */
 final class SpareMemory {
 
-    /** Keeps at most this part of the memory in use, or {@link #LITTLE} bytes if that is more. */
+    /** A store may always keep this fraction of the memory that it uses. */
     private static final int SHARE = 32;
 
-    /** So many bytes may always be kept. */
-    private static final long LITTLE = 8 << 20;
+    /** A store may keep this many bytes even if it uses little, while the process is within its budget. */
+    private static final long ALLOWANCE = 8 << 20;
+
+    /** Bounds the allowances of all stores together, so that many idle stores do not keep 8 MiB each. */
+    static final long PROCESS_BUDGET = 32 << 20;
+
+    private static final AtomicLong PROCESS_BYTES = new AtomicLong();
+
+    /** The spare bytes of all instances that share the budget. */
+    private final AtomicLong sharedBytes;
 
     // Guarded by this. Oldest first.
     private final ArrayDeque<MemoryRegion> spare = new ArrayDeque<>();
     private long spareBytes;
     private long usedBytes;
     private boolean closed;
+
+    SpareMemory() {
+        this(PROCESS_BYTES);
+    }
+
+    SpareMemory(AtomicLong sharedBytes) {
+        this.sharedBytes = sharedBytes;
+    }
 
     /** Returns the largest region that needs no more than this much memory and has addresses for it, or null. */
     synchronized @Nullable MemoryRegion take(int bytes) {
@@ -41,7 +58,7 @@ final class SpareMemory {
         }
         if (best != null) {
             spare.remove(best);
-            spareBytes -= best.touched();
+            addSpare(-best.touched());
         }
         return best;
     }
@@ -59,15 +76,19 @@ final class SpareMemory {
             return;
         }
         spare.add(region);
-        spareBytes += region.touched();
-        long most = Math.max(LITTLE, usedBytes / SHARE);
-        while (spareBytes > most) {
+        addSpare(region.touched());
+        while (spareBytes > usedBytes / SHARE && (spareBytes > ALLOWANCE || sharedBytes.get() > PROCESS_BUDGET)) {
             free(spare.remove());
         }
     }
 
+    private void addSpare(long bytes) {
+        spareBytes += bytes;
+        sharedBytes.addAndGet(bytes);
+    }
+
     private void free(MemoryRegion region) {
-        spareBytes -= region.touched();
+        addSpare(-region.touched());
         region.mapping().release();
     }
 

@@ -46,7 +46,7 @@ final class RecordWindow {
         window.open(file, newLimit);
     }
 
-    /** Forgets the file, which stays open, and keeps the memory. */
+    /** Forgets the file, which stays open, and lets the memory be garbage collected. */
     void close() {
         window.close();
     }

@@ -265,7 +265,7 @@ public final class SegmentAppender implements Closeable {
      * @throws IOException if that fails; then nothing may be appended any more
      */
     public void undo(long bytes) throws IOException {
-        ByteBuffer page = ByteBuffer.allocateDirect(ZERO_PAGE).order(ByteOrder.LITTLE_ENDIAN);
+        ByteBuffer page = ByteBuffer.allocate(ZERO_PAGE).order(ByteOrder.LITTLE_ENDIAN);
         long end = position + bytes;
         boolean changed = false;
         try (ReadableFile readable = directory.open(segment.name())) {

@@ -25,7 +25,7 @@ import java.nio.ByteBuffer;
 public final class SegmentScanner {
 
     private final RecordWindow window = new RecordWindow();
-    private final RecordCursor cursor = new RecordCursor();
+    private RecordCursor cursor = new RecordCursor();
 
     // The segment that is being read.
     private long limit;
@@ -111,6 +111,7 @@ public final class SegmentScanner {
             return walk(wantedLimit, visitor);
         } finally {
             window.close();
+            cursor = new RecordCursor(); // the old one refers to the window
         }
     }
 

@@ -7,7 +7,7 @@ import java.io.IOException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads part of a segment record by record, as its caller asks for them, by windows of 1 MiB and without a mapping.
+ * Reads part of a segment record by record, as its caller asks for them, through a window and without a mapping.
  *
  * <p>{@link SegmentScanner} searches for the end of the log. Here the end is known: everything below it was appended in
  * complete batches, so whatever does not verify is damage.
@@ -17,12 +17,12 @@ import org.jspecify.annotations.Nullable;
 public final class SegmentWalk {
 
     private final RecordWindow window = new RecordWindow();
-    private final RecordCursor cursor = new RecordCursor();
+    private RecordCursor cursor = new RecordCursor();
     private String name = "";
     private long at;
     private long end;
 
-    /** Creates a walk; the window is allocated when a segment is opened. */
+    /** Creates a walk; the window is allocated by the first read. */
     public SegmentWalk() {}
 
     /**
@@ -41,9 +41,10 @@ public final class SegmentWalk {
         window.open(file, RecordFormat.maskSeed(storeId, segmentId), newEnd);
     }
 
-    /** Forgets the file, which stays open, and keeps the memory. */
+    /** Forgets the file, which stays open, and lets the memory be garbage collected. Optional. */
     public void close() {
         window.close();
+        cursor = new RecordCursor(); // the old one refers to the window
     }
 
     /** The offset of the next record; after damage, that of the damage. */

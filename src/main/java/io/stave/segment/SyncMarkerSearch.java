@@ -19,6 +19,9 @@ public final class SyncMarkerSearch {
 
     private static final int LENGTH = RecordFormat.SYNC_MARKER_LENGTH;
 
+    /** A run of zeros of this length is treated as the end of the data by {@link #furthestBeforeZeros}. */
+    private static final int FINAL_ZEROS = 1024 * 1024;
+
     private SyncMarkerSearch() {}
 
     /**
@@ -34,8 +37,8 @@ public final class SyncMarkerSearch {
     }
 
     /**
-     * Searches in the same way, but ends after {@value FileWindow#CAPACITY} bytes of zeros, so that it need not read
-     * the zeros that a writer has written ahead.
+     * Searches in the same way, but ends after {@value #FINAL_ZEROS} bytes of zeros, so that it need not read the zeros
+     * that a writer has written ahead.
      *
      * @throws IOException if the file cannot be read
      */
@@ -53,8 +56,14 @@ public final class SyncMarkerSearch {
         window.open(file, limit);
         long furthest = 0;
         long at = Math.max(from, SegmentHeader.LENGTH);
-        while (window.load(at, LENGTH) && !(zerosEnd && zeros(window, at))) {
+        long zerosFrom = at;
+        while (!(zerosEnd && at + LENGTH - zerosFrom > FINAL_ZEROS) && window.load(at, LENGTH)) {
             long last = Math.min(window.end(), limit) - LENGTH;
+            if (zeros(window, at)) {
+                at = last + 1;
+                continue;
+            }
+            zerosFrom = window.end();
             for (; at <= last; at++) {
                 furthest = Math.max(furthest, synced(window.buffer(), window.position(at), at, seed));
             }

@@ -9,13 +9,15 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.Test;
 
 class SpareMemoryTest {
 
     private static final int MIB = 1 << 20;
 
-    private final SpareMemory memory = new SpareMemory();
+    private final AtomicLong sharedBytes = new AtomicLong();
+    private final SpareMemory memory = new SpareMemory(sharedBytes);
     private int mapped;
 
     /** Counts what is not released. */
@@ -55,6 +57,20 @@ class SpareMemoryTest {
         MemoryRegion region = new MemoryRegion(new Counted(addresses));
         region.prepare(length);
         return region;
+    }
+
+    @Test
+    void storesShareOneBudget() {
+        List<SpareMemory> stores = new ArrayList<>();
+        for (int i = 0; i < 40; i++) {
+            SpareMemory store = new SpareMemory(sharedBytes);
+            stores.add(store);
+            store.lend(region(MIB, MIB), MIB).release();
+        }
+        assertEquals(SpareMemory.PROCESS_BUDGET / MIB, mapped);
+        stores.forEach(SpareMemory::close);
+        assertEquals(0, mapped);
+        assertEquals(0, sharedBytes.get());
     }
 
     private Mapping lend(int length, int addresses) {

@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertSame;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.stave.engine.support.Allocations;
 import io.stave.io.FileWindow;
 import io.stave.io.Mapping;
 import io.stave.io.ReadableFile;
@@ -13,8 +14,6 @@ import io.stave.io.StoreId;
 import io.stave.segment.ScanResult.Stop;
 import io.stave.segment.SegmentImage.Seen;
 import java.io.IOException;
-import java.lang.management.BufferPoolMXBean;
-import java.lang.management.ManagementFactory;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 import java.util.ArrayList;
@@ -224,9 +223,9 @@ class SegmentScannerTest {
         ByteBuffer header = ByteBuffer.wrap(bytes).order(ByteOrder.LITTLE_ENDIAN);
         RecordFormat.putHeader(
                 header, image.end(), RecordFormat.PUT, 0, 2, RecordFormat.MAX_KEY, RecordFormat.MAX_VALUE);
-        long before = directMemory();
+        long before = Allocations.ofThisThread();
         ScanResult result = image.scan(bytes, seen);
-        assertTrue(directMemory() - before < 1024 * 1024, "memory for a length that cannot be");
+        assertTrue(Allocations.ofThisThread() - before < 1024 * 1024, "memory for a length that cannot be");
         assertEquals(Stop.DAMAGE, result.stop());
         header.putInt(image.end() + 4, -1);
         assertEquals(Stop.DAMAGE, image.scan(bytes, seen).stop());
@@ -383,13 +382,6 @@ class SegmentScannerTest {
                 .scan(image.file(image.toBytes()), image.header, image.end(), true, r -> {
                     throw thrown;
                 })));
-    }
-
-    private static long directMemory() {
-        return ManagementFactory.getPlatformMXBeans(BufferPoolMXBean.class).stream()
-                .filter(pool -> pool.getName().equals("direct"))
-                .mapToLong(BufferPoolMXBean::getMemoryUsed)
-                .sum();
     }
 
     /** From each record on, a walk that is resumed shows the rest and ends where the whole walk does. */

@@ -31,7 +31,7 @@ final class FileCopier {
     private final StoreDirectory target;
     private final boolean link;
     private final Runnable checkCancelled;
-    private final ByteBuffer piece = ByteBuffer.allocateDirect(PIECE);
+    private final ByteBuffer piece = ByteBuffer.allocate(PIECE);
 
     private int linked;
     private int copied;

@@ -25,6 +25,8 @@ public final class Reserve {
     /** The file grows by so many bytes at a time, so that nobody waits long who wants some back. */
     private static final int PIECE = 64 << 10;
 
+    private static final ByteBuffer ZEROS = ByteBuffer.allocate(PIECE).asReadOnlyBuffer();
+
     /** File systems give back whole blocks only. */
     private static final int BLOCK = 4096;
 
@@ -35,7 +37,6 @@ public final class Reserve {
     // Guarded by this; the length may also be read without.
     private volatile long length;
     private @Nullable WritableFile file;
-    private @Nullable ByteBuffer zeros;
 
     private Reserve(StoreDirectory directory, long volume, long length) {
         this.directory = directory;
@@ -90,7 +91,7 @@ public final class Reserve {
                 return false;
             }
             // Writes the zeros, because a hole in the file would take no space.
-            open.write(zeros().limit(piece), length);
+            open.write(ZEROS.slice(0, piece), length);
             length += piece;
             return true;
         } catch (IOException e) {
@@ -98,15 +99,6 @@ public final class Reserve {
             cut(length);
             return false;
         }
-    }
-
-    private ByteBuffer zeros() {
-        ByteBuffer piece = zeros;
-        if (piece == null) {
-            piece = ByteBuffer.allocateDirect(PIECE);
-            zeros = piece;
-        }
-        return piece.clear();
     }
 
     /**

@@ -7,14 +7,16 @@ import io.stave.keydir.Key;
 import io.stave.keydir.KeyRange;
 import io.stave.keydir.Location;
 import io.stave.segment.RecordFormat;
+import java.lang.ref.WeakReference;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The records of a {@code WriteGroup}: their bytes as they go to the file, and an index of their keys. The memory is
- * reused for later groups.
+ * The records of a {@code WriteGroup}: their bytes as they go to the file, and an index of their keys. The memory is on
+ * the heap and is reused for later groups. Between groups a buffer that has grown is only weakly reachable, so a busy
+ * store rarely allocates one and an idle store keeps none.
  *
  * <p>The buffer begins with space for a sync marker. Checksums are filled in when the records are appended, because
  * they depend on the offset.
@@ -44,6 +46,14 @@ public final class GroupRecords {
 
     /** Stands in {@link #flags} for a tombstone. */
     private static final byte TOMBSTONE = -1;
+
+    /** The buffer in which every group starts. */
+    private final ByteBuffer initial;
+
+    /** The largest buffer so far. */
+    private WeakReference<ByteBuffer> largest;
+
+    private int largestCapacity;
 
     private ByteBuffer buffer;
 
@@ -82,12 +92,15 @@ public final class GroupRecords {
     private long segmentOffset;
 
     public GroupRecords() {
-        this(ByteBuffer.allocateDirect(FIRST_CAPACITY));
+        this(ByteBuffer.allocate(FIRST_CAPACITY).order(ByteOrder.LITTLE_ENDIAN));
     }
 
-    private GroupRecords(ByteBuffer buffer) {
+    private GroupRecords(ByteBuffer initial) {
         int capacity = FIRST_COUNT;
-        this.buffer = buffer.clear().order(ByteOrder.LITTLE_ENDIAN);
+        this.initial = initial;
+        largest = new WeakReference<>(initial);
+        largestCapacity = initial.capacity();
+        buffer = initial.clear();
         records = buffer.duplicate().order(ByteOrder.LITTLE_ENDIAN);
         at = new int[capacity];
         length = new int[capacity];
@@ -112,15 +125,30 @@ public final class GroupRecords {
     /** Makes space for records. If there is no memory for it, nothing has changed. */
     public void reserve(int bytes, int more) {
         if (end + bytes > buffer.capacity()) {
-            int capacity = Math.max(end + bytes, Math.min(2 * buffer.capacity(), CAPACITY));
-            ByteBuffer longer = ByteBuffer.allocateDirect(capacity).order(ByteOrder.LITTLE_ENDIAN);
-            longer.put(0, records, 0, end);
-            records = longer.duplicate().order(ByteOrder.LITTLE_ENDIAN);
-            buffer = longer;
+            use(largerBuffer(end + bytes).put(0, records, 0, end));
         }
         if (count + more > at.length) {
             growIndex(Math.max(count + more, 2 * at.length));
         }
+    }
+
+    private ByteBuffer largerBuffer(int needed) {
+        ByteBuffer reusable = largest.get();
+        if (reusable != null && reusable.capacity() >= needed) {
+            return reusable.clear();
+        }
+        // After a garbage collection, goes straight back to the previous size instead of doubling step by step.
+        int previous = Math.min(largestCapacity, CAPACITY);
+        int capacity = Math.max(Math.max(needed, previous), Math.min(2 * buffer.capacity(), CAPACITY));
+        ByteBuffer larger = ByteBuffer.allocate(capacity).order(ByteOrder.LITTLE_ENDIAN);
+        largest = new WeakReference<>(larger);
+        largestCapacity = capacity;
+        return larger;
+    }
+
+    private void use(ByteBuffer next) {
+        records = next.duplicate().order(ByteOrder.LITTLE_ENDIAN);
+        buffer = next;
     }
 
     private void growIndex(int capacity) {
@@ -209,7 +237,13 @@ public final class GroupRecords {
     /** Returns the same memory without records, for another group. */
     public GroupRecords emptied() {
         if (lent || count > LONGEST_EMPTIED) {
-            return new GroupRecords(buffer);
+            GroupRecords fresh = new GroupRecords(initial);
+            fresh.largest = largest;
+            fresh.largestCapacity = largestCapacity;
+            return fresh;
+        }
+        if (buffer.capacity() > FIRST_CAPACITY) {
+            use(initial);
         }
         for (int i = 0; i < count; i++) {
             newest[bucket(high[i])] = NONE;
@@ -295,9 +329,9 @@ public final class GroupRecords {
         return end;
     }
 
-    /** The memory for records, in bytes. */
+    /** The size of the largest buffer, in bytes. It is not affected by garbage collection. */
     public int capacity() {
-        return buffer.capacity();
+        return largestCapacity;
     }
 
     /** Bytes of all records, sync marker not included. */

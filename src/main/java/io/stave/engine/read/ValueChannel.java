@@ -6,6 +6,7 @@ import io.stave.StoreIOException;
 import io.stave.blob.BlobFile;
 import io.stave.blob.BlobReference;
 import io.stave.engine.common.EventDispatcher;
+import io.stave.io.ReadableFile;
 import java.io.Closeable;
 import java.io.IOException;
 import java.io.InputStream;
@@ -225,10 +226,18 @@ final class ValueChannel implements BlobReader {
 
         @Override
         public long transferTo(long position, long count, WritableByteChannel target) throws IOException {
-            if (position >= value.length) {
-                return 0;
+            // In pieces, because the JDK caches a native buffer per thread that is as large as the largest write.
+            long total = Math.min(count, value.length - position);
+            long done = 0;
+            while (done < total) {
+                int length = (int) Math.min(ReadableFile.TRANSFER_PIECE, total - done);
+                int written = target.write(ByteBuffer.wrap(value, (int) (position + done), length));
+                done += written;
+                if (written < length) {
+                    break;
+                }
             }
-            return target.write(ByteBuffer.wrap(value, (int) position, (int) Math.min(count, value.length - position)));
+            return done;
         }
 
         @Override

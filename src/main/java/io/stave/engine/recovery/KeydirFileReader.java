@@ -9,6 +9,7 @@ import io.stave.engine.segments.SegmentTally;
 import io.stave.io.Mapping;
 import io.stave.io.ReadableFile;
 import io.stave.io.StoreDirectory;
+import io.stave.io.TransferBuffers;
 import io.stave.keydir.Keydir;
 import io.stave.keydir.KeydirMaker;
 import io.stave.keydir.KeydirRestorer;
@@ -29,8 +30,6 @@ import org.jspecify.annotations.Nullable;
  * nothing (I10).
  */
 public final class KeydirFileReader<K extends Keydir> {
-
-    private static final int STEP = 64 << 10;
 
     private final StoreDirectory directory;
     private final Manifest manifest;
@@ -120,14 +119,14 @@ public final class KeydirFileReader<K extends Keydir> {
      * the same reason a large part is only verified, and then used in the mapped file.
      */
     private void readParts(ReadableFile file, KeydirIndex index, KeydirRestorer<K> restorer) throws IOException {
-        int step = (int) Math.min(STEP, index.fileLength());
-        ThreadLocal<ByteBuffer> chunks = ThreadLocal.withInitial(() -> ByteBuffer.allocateDirect(step));
-        try {
-            Parallel.forEach(
-                    SegmentLoader.THREAD, runs(index), threads, run -> read(run, file, index, chunks.get(), restorer));
-        } finally {
-            chunks.remove();
-        }
+        Parallel.forEach(SegmentLoader.THREAD, runs(index), threads, run -> {
+            ByteBuffer chunk = TransferBuffers.SHARED.acquire();
+            try {
+                read(run, file, index, chunk, restorer);
+            } finally {
+                TransferBuffers.SHARED.release(chunk);
+            }
+        });
     }
 
     private void read(Run run, ReadableFile file, KeydirIndex index, ByteBuffer chunk, KeydirRestorer<K> restorer)

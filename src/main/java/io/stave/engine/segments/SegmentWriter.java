@@ -59,7 +59,7 @@ public final class SegmentWriter implements Closeable {
             throws IOException {
         // First: there may be no memory for it.
         int bytes = (int) Math.max(SegmentHeader.LENGTH, Math.min(BUFFER, expected));
-        ByteBuffer buffer = ByteBuffer.allocateDirect(bytes).order(ByteOrder.LITTLE_ENDIAN);
+        ByteBuffer buffer = ByteBuffer.allocate(bytes).order(ByteOrder.LITTLE_ENDIAN);
         buffer.put(new SegmentHeader(storeId, id, 0, 0).encode());
         return new SegmentWriter(storeId, id, directory.create(SegmentNames.segment(id)), buffer, output);
     }
@@ -114,7 +114,7 @@ public final class SegmentWriter implements Closeable {
         output.write(file, buffer, written);
         written += bytes;
         if (next > buffer.capacity()) {
-            buffer = ByteBuffer.allocateDirect(next).order(ByteOrder.LITTLE_ENDIAN);
+            buffer = ByteBuffer.allocate(next).order(ByteOrder.LITTLE_ENDIAN);
         }
         buffer.clear();
     }

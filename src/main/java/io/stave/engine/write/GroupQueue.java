@@ -12,10 +12,10 @@ import org.jspecify.annotations.Nullable;
 final class GroupQueue {
 
     /**
-     * Memory kept for later groups, in bytes: enough for the longest value and for two groups that take turns. To touch
-     * new memory costs more than to copy the records into it.
+     * The maximum buffer capacity that is remembered for later groups, in bytes: enough for the longest value and for
+     * two alternating groups. Most of it is only weakly reachable, see {@link GroupRecords}.
      */
-    private static final int MOST_KEPT = 18 << 20;
+    private static final int MAX_KEPT = 18 << 20;
 
     private final int limit;
     private final ArrayDeque<WriteGroup> full = new ArrayDeque<>();
@@ -105,7 +105,7 @@ final class GroupQueue {
 
     private void keep(WriteGroup unused) {
         int bytes = unused.records.capacity();
-        if (freeBytes + bytes > MOST_KEPT) {
+        if (freeBytes + bytes > MAX_KEPT) {
             return;
         }
         unused.clear();

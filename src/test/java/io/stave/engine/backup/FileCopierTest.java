@@ -21,7 +21,7 @@ class FileCopierTest {
 
     /** A close waits for the checkpoint under way: so that must not read a segment to its end first. */
     @Test
-    void theVerificationOfASegmentEndsSoonAfterItWasAskedTo() throws IOException {
+    void cancellationEndsVerificationWithinOneWindow() throws IOException {
         SimulatedDirectory source = new SimulatedDirectory();
         LogFile log = new LogFile(1, 1);
         String value = "v".repeat(1000);

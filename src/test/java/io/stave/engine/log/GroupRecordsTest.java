@@ -2,6 +2,7 @@ package io.stave.engine.log;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertSame;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.stave.Durability;
@@ -14,6 +15,7 @@ import io.stave.engine.write.WriteRequest;
 import io.stave.keydir.Fingerprint;
 import io.stave.keydir.Location;
 import io.stave.segment.RecordFormat;
+import java.lang.ref.WeakReference;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
@@ -70,6 +72,25 @@ class GroupRecordsTest {
         fingerprint.high = high;
         fingerprint.low = low;
         return fingerprint;
+    }
+
+    @Test
+    void grownBufferIsReusedButNotKeptAlive() {
+        group.reserve(500_000, 1);
+        ByteBuffer grown = group.buffer();
+        group = group.emptied();
+        group.reserve(100_000, 1);
+        assertSame(grown, group.buffer());
+
+        WeakReference<ByteBuffer> reference = new WeakReference<>(grown);
+        grown = null;
+        group = group.emptied();
+        Background.await(() -> {
+            System.gc();
+            return reference.refersTo(null);
+        });
+        add(put(1, 0, ByteBuffer.allocate(100_000), Durability.OS), 7);
+        assertEquals(7, group.sequence(0));
     }
 
     private static ByteBuffer value(int length) {

@@ -14,20 +14,21 @@ import io.stave.SegmentStats;
 import io.stave.Snapshot;
 import io.stave.Stave;
 import io.stave.engine.Engine;
+import io.stave.engine.support.Allocations;
 import io.stave.engine.support.GateDirectory;
 import io.stave.engine.support.GateDirectory.Act;
 import io.stave.engine.support.GateDirectory.Rule;
 import io.stave.io.CrashState;
+import io.stave.io.FileWindow;
 import io.stave.io.SimulatedDirectory;
 import java.io.IOException;
-import java.lang.management.BufferPoolMXBean;
-import java.lang.management.ManagementFactory;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
@@ -279,12 +280,16 @@ class SnapshotFilesTest {
     /** The window of a cursor that was closed serves the next one: a client that pages costs one window. */
     @Test
     void pagesShareOneWindow() {
-        fill(40, 50);
+        reopen(1 << 20);
+        fill(400, 1000);
         try (Snapshot snapshot = store.snapshot()) {
-            assertEquals(40, pages(snapshot, 40));
-            long before = directBuffers();
-            assertEquals(40, pages(snapshot, 1));
-            assertTrue(directBuffers() <= before, "40 pages, " + (directBuffers() - before) + " windows");
+            assertEquals(400, pages(snapshot, 400));
+            AtomicLong read = new AtomicLong(); // the simulated disk allocates as much as it returns
+            directory.rule((act, name, position, length) -> read.addAndGet(act == GateDirectory.Act.READ ? length : 0));
+            long before = Allocations.ofThisThread();
+            assertEquals(400, pages(snapshot, 1));
+            long allocated = Allocations.ofThisThread() - before - read.get();
+            assertTrue(allocated < 40 * FileWindow.CAPACITY, allocated + " bytes for 400 pages");
         }
     }
 
@@ -301,12 +306,5 @@ class SnapshotFilesTest {
             }
         }
         return keys.size();
-    }
-
-    private static long directBuffers() {
-        return ManagementFactory.getPlatformMXBeans(BufferPoolMXBean.class).stream()
-                .filter(pool -> pool.getName().equals("direct"))
-                .mapToLong(BufferPoolMXBean::getCount)
-                .sum();
     }
 }

@@ -16,13 +16,12 @@ import io.stave.Stave;
 import io.stave.StoreBusyException;
 import io.stave.WriteOptions;
 import io.stave.engine.Engine;
+import io.stave.engine.support.Allocations;
 import io.stave.engine.support.Background;
 import io.stave.engine.support.GateDirectory;
 import io.stave.engine.support.GateDirectory.Act;
 import io.stave.io.RealDirectory;
 import java.io.IOException;
-import java.lang.management.BufferPoolMXBean;
-import java.lang.management.ManagementFactory;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -234,27 +233,20 @@ class AsyncWritesTest {
                 .segmentLength(64 * 1024)
                 .asyncBytes(4 << 20));
         GateDirectory.Gate gate = holdForces();
-        long before = directMemory();
+        long before = Allocations.ofThisThread();
         List<CompletableFuture<Long>> accepted = new ArrayList<>();
         assertThrows(StoreBusyException.class, () -> {
             for (int i = 0; i < 100_000; i++) {
                 accepted.add(store.putAsync(key(i), new byte[1000], REFUSE));
             }
         });
-        long after = directMemory();
+        long after = Allocations.ofThisThread();
         directory.open(gate);
         for (CompletableFuture<Long> future : accepted) {
             get(future);
         }
         assertTrue(accepted.size() > 3000);
-        assertTrue(after - before < 16 << 20, (after - before) + " bytes more");
-    }
-
-    private static long directMemory() {
-        return ManagementFactory.getPlatformMXBeans(BufferPoolMXBean.class).stream()
-                .filter(pool -> pool.getName().equals("direct"))
-                .mapToLong(BufferPoolMXBean::getMemoryUsed)
-                .sum();
+        assertTrue(after - before < 24 << 20, (after - before) + " bytes more");
     }
 
     @Test

@@ -16,19 +16,19 @@ import io.stave.Stave;
 import io.stave.StoreBusyException;
 import io.stave.WriteOptions;
 import io.stave.engine.Engine;
+import io.stave.engine.support.Allocations;
 import io.stave.engine.support.Background;
 import io.stave.engine.support.GateDirectory;
 import io.stave.engine.support.GateDirectory.Act;
 import io.stave.io.RealDirectory;
 import java.io.IOException;
-import java.lang.management.BufferPoolMXBean;
-import java.lang.management.ManagementFactory;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Collections;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.AbstractQueuedSynchronizer;
 import org.junit.jupiter.api.AfterEach;
@@ -78,13 +78,6 @@ class BatchAsyncTest {
 
     private static <T> T get(CompletableFuture<T> future) throws Exception {
         return future.get(10, TimeUnit.MINUTES);
-    }
-
-    private static long directMemory() {
-        return ManagementFactory.getPlatformMXBeans(BufferPoolMXBean.class).stream()
-                .filter(pool -> pool.getName().equals("direct"))
-                .mapToLong(BufferPoolMXBean::getMemoryUsed)
-                .sum();
     }
 
     /** Holds the force of a put, so that all that follows queues up. */
@@ -177,23 +170,24 @@ class BatchAsyncTest {
     void beyondTheLimitBatchesAreRefusedOrWaitBeforeTheyAreCopied() throws Exception {
         CompletableFuture<Long> held = hold();
         CompletableFuture<BatchResult> accepted = store.applyAsync(of(LIMIT * 3 / 4), REFUSE);
-        long memory = directMemory();
         Batch large = of(30 * LIMIT);
+        long before = Allocations.ofThisThread();
         StoreBusyException busy = assertThrows(StoreBusyException.class, () -> store.applyAsync(large, REFUSE));
         assertEquals(LIMIT, busy.limit());
         assertThrows(StoreBusyException.class, () -> store.applyAsync(of(LIMIT / 2), REFUSE));
+        assertTrue(Allocations.ofThisThread() - before < 10 * LIMIT, "a refused batch was copied");
+        List<Thread> threads = new CopyOnWriteArrayList<>();
         List<Background<BatchResult>> waiting = new ArrayList<>();
         for (int i = 0; i < 3; i++) {
-            waiting.add(Background.run(() -> store.applyAsync(large).join()));
+            waiting.add(Background.run(() -> {
+                threads.add(Thread.currentThread());
+                return store.applyAsync(large).join();
+            }));
         }
         waiting.forEach(Background::awaitWaiting);
         assertTrue(waiting.stream().noneMatch(Background::done));
-        // What others in this JVM have taken and dropped the collector gives back; what these had taken they would
-        // hold.
-        Background.await(() -> {
-            System.gc();
-            return directMemory() - memory < 4 * LIMIT;
-        });
+        long allocated = Allocations.of(threads.toArray(Thread[]::new));
+        assertTrue(allocated < 10 * LIMIT, allocated + " bytes for waiting batches");
         directory.open(gate);
         get(held);
         assertTrue(get(accepted).applied());
@@ -240,19 +234,5 @@ class BatchAsyncTest {
             });
         }
         assertEquals(3 + 4 * 50, get(chain).version(1));
-    }
-
-    /** A large buffer is not kept for the groups to come. */
-    @Test
-    void theMemoryOfALargeBatchIsGivenBack() throws Exception {
-        long before = directMemory();
-        for (int i = 0; i < 5; i++) {
-            get(store.applyAsync(of(30 << 20)));
-            store.apply(of(1000));
-        }
-        Background.await(() -> {
-            System.gc();
-            return directMemory() - before < 20 << 20;
-        });
     }
 }

@@ -10,6 +10,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.stave.Batch;
 import io.stave.Options;
 import io.stave.Stave;
+import java.lang.ref.Reference;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
@@ -18,8 +19,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * A batch for which there is no memory outside the heap has not happened, and the store goes on. Needs a JVM that has
- * little.
+ * A batch that cannot be copied for lack of memory is not applied, and the store keeps working. Runs in a small JVM.
  */
 @Tag("long")
 class BatchMemoryTest {
@@ -35,7 +35,9 @@ class BatchMemoryTest {
     void aBatchThatThereIsNoMemoryForLeavesTheStoreAsItWas() throws Exception {
         Process child = new ProcessBuilder(List.of(
                         Path.of(System.getProperty("java.home"), "bin", "java").toString(),
-                        "-XX:MaxDirectMemorySize=24m",
+                        "-Xmx64m",
+                        "-XX:+UseSerialGC",
+                        "-Xmn8m",
                         "-cp",
                         System.getProperty("java.class.path"),
                         Child.class.getName(),
@@ -53,7 +55,8 @@ class BatchMemoryTest {
 
         public static void main(String[] arguments) throws Exception {
             Path path = Path.of(arguments[0]);
-            Batch large = new Batch().put(KEY, new byte[15 << 20]).put(OTHER, new byte[15 << 20]);
+            Batch large = new Batch().put(KEY, new byte[8 << 20]).put(OTHER, new byte[8 << 20]);
+            byte[] ballast = new byte[30 << 20]; // leaves too little heap for a copy of the batch
             long last;
             try (Stave store = Stave.open(path, Options.defaults())) {
                 long version = store.put(KEY, VALUE);
@@ -67,6 +70,7 @@ class BatchMemoryTest {
                             .version(0);
                 }
                 last = version;
+                Reference.reachabilityFence(ballast);
             }
             try (Stave store = Stave.open(path)) {
                 assertEquals(last, store.getEntry(KEY).version());
