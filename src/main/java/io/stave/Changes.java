@@ -18,18 +18,18 @@ import org.jspecify.annotations.Nullable;
  * }
  * }</pre>
  *
- * <p><b>What is shown.</b> The last change of each key behind the version, in the order of the versions, and only what
- * is durable. Earlier changes of the same key may be shown before it, or not. Whoever begins with what a
- * {@link Snapshot} had, at its version, and takes over each change, has the store as it was at
- * {@link Cursor#version()}.
+ * <p><b>What is shown.</b> The last change of each key after the version, in version order, and only what is durable.
+ * Earlier changes of the same key may or may not be shown before it. A follower that starts from a {@link Snapshot}
+ * and applies each change has the store as it was at {@link Cursor#version()}.
  *
- * <p><b>What may be missed.</b> Nothing, unless the reader was told. Merges keep deletes for a day once somebody has
- * called {@link #after(long)}, and as long as somebody does so each day: {@link Options#keepChanges(Duration)}. Whoever
- * asks for what is gone gets a {@link ChangesLostException}, and begins again with a snapshot.
+ * <p><b>Resuming.</b> Save {@link Cursor#token()} and pass it to {@link #resume}.
  *
- * <p><b>What it costs.</b> Writers nothing. A cursor finds its way back on the disk, however long it has not been
- * asked: it reads the hints of segments that have something newer. On the disk each delete, and each value that
- * expires, takes 20 bytes and the length of its key for a day.
+ * <p><b>What may be missed.</b> Nothing, unless the follower is told. Merges keep deletes for a day once a cursor was
+ * opened, as long as one is used each day: {@link Options#keepChanges(Duration)}. A follower that asks for what is gone
+ * gets a {@link ChangesLostException}, and starts again from a snapshot.
+ *
+ * <p><b>What it costs.</b> Writers pay nothing. Catching up takes time in proportion to the number of changes. On disk
+ * each delete, and each value that expires, takes 20 bytes and the length of its key for a day.
  *
  * <p>Not meant to be implemented outside this library: releases add methods.
  *
@@ -57,7 +57,7 @@ public interface Changes {
 
     /**
      * Begins behind a version: that of a snapshot, of {@link ReadOnlyStave#version()}, or where another cursor has come
-     * to. Versions belong to one store. One that was restored from a checkpoint is another store, so begin again there.
+     * to. A version alone cannot detect that it is from another store, or that the directory was put back to an older copy: use {@link #resume} across restarts.
      * Where writes are not forced, call {@link Stave#sync()} before the snapshot.
      *
      * @param version the version; 0 for all there is, which always works for a reader that has nothing yet
@@ -66,7 +66,22 @@ public interface Changes {
      */
     Cursor after(long version);
 
-    /** Where a reader has come to. For one thread at a time. */
+    /**
+     * Continues after the last change that a cursor had returned, also in another process. Use the same prefix. A reader
+     * in another process that has not seen that change yet refreshes, and waits up to six seconds for it.
+     *
+     * @param token from {@link Cursor#token()}
+     * @return a cursor, which the caller closes
+     * @throws ChangesLostException if changes may be missing, or the token is from another store or from another history
+     *     of this one, as when its directory was put back to an older copy
+     * @throws IllegalArgumentException if the text is not a token
+     * @since 0.4
+     */
+    default Cursor resume(String token) {
+        throw new UnsupportedOperationException("these changes have no resume tokens");
+    }
+
+    /** A position in the changes. For one thread at a time, except for {@link #close()}. */
     interface Cursor extends AutoCloseable {
 
         /**
@@ -77,18 +92,35 @@ public interface Changes {
          * @throws ChangesLostException if this cursor has been left alone for so long that changes are missing
          * @throws CorruptionException if a record is damaged; the next call goes on behind it. If it is not known where
          *     that is, it throws again
+         * @throws ValueTooLargeException if a value does not fit into the heap. It has the {@linkplain
+         *     ValueTooLargeException#change() change}, and the next call continues after it
+         * @throws IllegalStateException if the cursor is closed, also while this call waits
          */
         @Nullable
         Change next(Duration wait);
 
         /**
-         * {@return the version up to which every change was returned, to go on {@linkplain Changes#after(long) behind
-         * it} later} It moves on when a call of {@link #next} finds no other change for the moment, and now and then
-         * before, never into the middle of a batch. It does so too if only keys change that are not shown here.
+         * {@return the newest version at which the changes returned so far add up to a state of the store} It is never
+         * inside a batch, and it also advances if only keys without the prefix change. It advances whenever the cursor
+         * has caught up, and about every 65,536 changes before that. But merges erase intermediate states: once a cursor
+         * is in merged data, only {@link #token()} advances until it has caught up.
          */
         long version();
 
-        /** Ends the reading: later calls throw {@link IllegalStateException}. Closing again does nothing. */
+        /**
+         * {@return opaque, URL-safe text to {@linkplain Changes#resume resume} after the last change returned} It
+         * advances with each change, also inside a batch, and identifies the store and its history.
+         *
+         * @since 0.4
+         */
+        default String token() {
+            throw new UnsupportedOperationException("this cursor has no resume token");
+        }
+
+        /**
+         * Closes the cursor, from any thread. A waiting {@link #next} and later ones throw {@link IllegalStateException}.
+         * Closing again does nothing.
+         */
         @Override
         void close();
     }

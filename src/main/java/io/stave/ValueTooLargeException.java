@@ -1,5 +1,7 @@
 package io.stave;
 
+import org.jspecify.annotations.Nullable;
+
 /**
  * A value was asked for as an array or a buffer, and has more bytes than one can hold.
  *
@@ -9,6 +11,7 @@ public final class ValueTooLargeException extends StaveException {
     private static final long serialVersionUID = 1L;
 
     private final long length;
+    private final transient @Nullable Change change;
 
     /**
      * Says how long the value is.
@@ -18,6 +21,30 @@ public final class ValueTooLargeException extends StaveException {
     public ValueTooLargeException(long length) {
         super("the value has " + length + " bytes, more than an array can hold. Read it with openReader(key).", null);
         this.length = length;
+        this.change = null;
+    }
+
+    /**
+     * Reports a change whose value does not fit into the heap.
+     *
+     * @param length the length of the value, in bytes
+     * @param change the change, without its value
+     * @since 0.4
+     */
+    public ValueTooLargeException(long length, Change change) {
+        super("the value of version " + change.version() + " has " + length + " bytes, which do not fit into the heap."
+                + " Read it with openReader(exception.change().key()); the cursor continues with the next change.", null);
+        this.length = length;
+        this.change = change;
+    }
+
+    /**
+     * {@return the change that a {@link Changes.Cursor} could not return, without its value; null if another call failed}
+     *
+     * @since 0.4
+     */
+    public @Nullable Change change() {
+        return change;
     }
 
     /** {@return the length of the value in bytes} */

@@ -9,6 +9,7 @@ import io.stave.engine.log.ActiveLog;
 import io.stave.engine.read.ReadPath;
 import io.stave.engine.segments.ChangeRetention;
 import io.stave.engine.segments.ManifestEditor;
+import io.stave.manifest.History;
 import io.stave.segment.Segment;
 import io.stave.segment.SegmentAppender;
 import io.stave.segment.SegmentHeader;
@@ -51,25 +52,38 @@ final class OwnChanges implements ChangeSource {
     @Override
     public void follow() {
         if (retention.follow(published.getAsLong())) {
-            try {
-                manifestEditor.noteFollowed();
-            } catch (StaveException e) {
-                // Only a cursor that outlives this process may be refused for it.
-                health.notReported(e);
-                storeLog.debug("the MANIFEST does not say that somebody follows the store", e);
-            }
+            installManifest();
+        }
+    }
+
+    private void installManifest() {
+        try {
+            manifestEditor.noteFollowed();
+        } catch (StaveException e) {
+            // At worst a follower is refused after a crash.
+            health.notReported(e);
+            storeLog.debug("the MANIFEST does not record that the store is followed", e);
         }
     }
 
     @Override
     public Moment now() {
-        long version = published.getAsLong(); // first, so that everything up to here is in the segments below
+        List<Segment> before;
+        List<Segment> segments = reads.segments();
+        long version;
+        // These segments must have all writes up to the version, and no merge may have dropped one for a later write.
+        do {
+            before = segments;
+            version = published.getAsLong();
+            segments = reads.segments();
+        } while (!segments.equals(before));
+        // Newest first: the log is synced in order, so whatever precedes a synced record is then seen as synced.
         List<Part> parts = new ArrayList<>();
-        for (Segment segment : reads.segments()) {
-            Part part = part(segment);
+        for (int i = segments.size() - 1; i >= 0; i--) {
+            Part part = part(segments.get(i));
             parts.add(part);
             if (part.sealed()) {
-                version = Math.max(version, segment.maxSequence()); // everything was published before it was sealed
+                version = Math.max(version, part.segment().maxSequence()); // published before it was sealed
             }
         }
         return new Moment(version, parts);
@@ -96,6 +110,24 @@ final class OwnChanges implements ChangeSource {
     @Override
     public long newest() {
         return published.getAsLong();
+    }
+
+    @Override
+    public long visible() {
+        return published.getAsLong();
+    }
+
+    @Override
+    public History history() {
+        if (manifestEditor.epochPending() && !health.failed()) {
+            installManifest();
+        }
+        return manifestEditor.history();
+    }
+
+    @Override
+    public void wake() {
+        news.changed();
     }
 
     @Override

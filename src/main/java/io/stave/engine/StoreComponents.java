@@ -53,6 +53,7 @@ import io.stave.engine.write.WriteQueue;
 import io.stave.io.StoreDirectory;
 import io.stave.keydir.Keydir;
 import io.stave.segment.Segment;
+import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
 
 /**
@@ -144,6 +145,7 @@ public final class StoreComponents {
                 space::makeRoomForManifest,
                 new ChangeRetention(
                         options.keepChanges(), clock, recovered.manifest().kept(), recovered.nextSequence() - 1));
+        manifestEditor.beginEpoch(epochId(), recovered.nextSequence() - 1);
         ReadLatency latency = new ReadLatency();
         ReadContext reading = new ReadContext(
                 directory,
@@ -203,10 +205,15 @@ public final class StoreComponents {
                 reads,
                 reading.hash(),
                 reading.blobs(),
-                events);
+ clock,               events);
         this.report = new StatsReport(counters, recovery);
         this.healthReport = new HealthReport(directory.path(), health, space, segments);
         this.statsFile = new StatsFile(directory, this::stats, space::roomForAdvice, health, inline);
+    }
+
+    /** It only has to differ between copies of a store, and a {@code SecureRandom} would slow down each open. */
+    private static long epochId() {
+        return ThreadLocalRandom.current().nextLong() ^ System.nanoTime();
     }
 
     /** Removes expired keys; returns the nanoseconds after which to do so again. */

@@ -3,7 +3,7 @@ package io.stave.manifest;
 import java.util.List;
 
 /**
- * What a store keeps for those who follow its changes. One that nobody follows has none.
+ * Which deletes merges have dropped, and what decides how long they keep others for followers.
  *
  * @param from merges have dropped deletes and expired values up to this sequence at most: behind it no change is
  *     missing

@@ -22,7 +22,8 @@ import org.jspecify.annotations.Nullable;
  * @param origins the stores whose segments this one has, or has had, because a checkpoint has copied them. Files of any
  *     other store do not belong here
  * @param segments the live segments, by ascending id; recovery ignores and deletes all other segment files
- * @param kept what is kept for those who follow the changes of the store; null if nobody does
+ * @param kept which deletes merges have dropped, and which they keep for followers; null if that is unknown
+ * @param history which opening of the store wrote which sequences
  */
 public record Manifest(
         StoreId storeId,
@@ -33,7 +34,8 @@ public record Manifest(
         int keydir,
         List<StoreId> origins,
         List<ListedSegment> segments,
-        @Nullable KeptChanges kept) {
+        @Nullable KeptChanges kept,
+ History history) {
 
     /** The name of the file that holds the keydir. */
     public static final String KEYDIR_FILE = "KEYDIR";
@@ -81,7 +83,7 @@ public record Manifest(
         segments = List.copyOf(sorted);
     }
 
-    /** Creates the manifest of a store that nobody follows; throws as the other constructor. */
+    /** Creates a manifest without retention state or history; throws as the other constructor. */
     public Manifest(
             StoreId storeId,
             StoreSecret secret,
@@ -91,7 +93,7 @@ public record Manifest(
             int keydir,
             List<StoreId> origins,
             List<ListedSegment> segments) {
-        this(storeId, secret, generation, sequenceCeiling, segmentIdCeiling, keydir, origins, segments, null);
+        this(storeId, secret, generation, sequenceCeiling, segmentIdCeiling, keydir, origins, segments, null, History.NONE);
     }
 
     /** Returns the first manifest of a new store: no segments, nothing reserved. */
@@ -102,13 +104,13 @@ public record Manifest(
     /** Returns the next manifest, with a higher ceiling of sequences. */
     public Manifest withSequenceCeiling(long ceiling) {
         return new Manifest(
-                storeId, secret, generation + 1, ceiling, segmentIdCeiling, NO_KEYDIR, origins, segments, kept);
+                storeId, secret, generation + 1, ceiling, segmentIdCeiling, NO_KEYDIR, origins, segments, kept, history);
     }
 
     /** Returns the next manifest, with a higher ceiling of segment ids. */
     public Manifest withSegmentIdCeiling(long ceiling) {
         return new Manifest(
-                storeId, secret, generation + 1, sequenceCeiling, ceiling, NO_KEYDIR, origins, segments, kept);
+                storeId, secret, generation + 1, sequenceCeiling, ceiling, NO_KEYDIR, origins, segments, kept, history);
     }
 
     /** Returns the next manifest, with exactly these segments. */
@@ -122,7 +124,7 @@ public record Manifest(
                 NO_KEYDIR,
                 origins,
                 newSegments,
-                kept);
+                kept, history.extendedTo(lastSealedSequence()));
     }
 
     /** Returns the next manifest, with one more segment, or with another state of one that is listed. */
@@ -141,19 +143,34 @@ public record Manifest(
                         : segment.withForced(lengths.get(segment.id())))
                 .toList();
         return new Manifest(
-                storeId, secret, generation, sequenceCeiling, segmentIdCeiling, NO_KEYDIR, origins, changed, kept);
+                storeId, secret, generation, sequenceCeiling, segmentIdCeiling, NO_KEYDIR, origins, changed, kept, history);
     }
 
     /** Returns the same list, not the next manifest yet, with the checksum of the file that holds its keydir. */
     public Manifest withKeydir(int checksum) {
         return new Manifest(
-                storeId, secret, generation, sequenceCeiling, segmentIdCeiling, checksum, origins, segments, kept);
+                storeId, secret, generation, sequenceCeiling, segmentIdCeiling, checksum, origins, segments, kept, history);
     }
 
     /** Returns the same list, not the next manifest yet, with what is kept for those who follow the store. */
     public Manifest withKept(@Nullable KeptChanges nowKept) {
         return new Manifest(
-                storeId, secret, generation, sequenceCeiling, segmentIdCeiling, keydir, origins, segments, nowKept);
+                storeId, secret, generation, sequenceCeiling, segmentIdCeiling, keydir, origins, segments, nowKept, history);
+    }
+
+    /** Returns the same list, not the next manifest yet, with another history. */
+    public Manifest withHistory(History next) {
+        return new Manifest(
+                storeId, secret, generation, sequenceCeiling, segmentIdCeiling, keydir, origins, segments, kept, next);
+    }
+
+    /** The highest sequence in a sealed segment. The history takes it over before a merge can drop that record. */
+    public long lastSealedSequence() {
+        long last = 0;
+        for (ListedSegment segment : segments) {
+            last = Math.max(last, segment.maxSequence());
+        }
+        return last;
     }
 
     /** Returns the next manifest, with the same content. */

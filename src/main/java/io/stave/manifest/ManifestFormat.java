@@ -36,8 +36,7 @@ import org.jspecify.annotations.Nullable;
  * </pre>
  *
  * then the checksum, u32, of the file KEYDIR that belongs to this MANIFEST, 0 if none does, then the CRC32C, u32, of
- * everything before it. If anything is kept for those who follow the store, it comes behind the origins, in
- * {@link #KEPT their form}. State: 1 active, 2 sealed. Flags: 1 damaged. Origin: 0 for the store's own segment, else
+ * everything before it. The {@link #HISTORY history} and the {@link #KEPT retention state} follow the origins, and are counted with them. State: 1 active, 2 sealed. Flags: 1 damaged. Origin: 0 for the store's own segment, else
  * which of the origins wrote it, from 1.
  */
 final class ManifestFormat {
@@ -63,6 +62,9 @@ final class ManifestFormat {
      * another generation, and so give away that they may have dropped what was to be kept.
      */
     private static final long KEPT = FileHeader.magic("STAVEKPT");
+
+    /** Marks the entries of the {@link History} in the same way; each has an epoch: id, last sequence. */
+    private static final long HISTORY = FileHeader.magic("STAVEHIS");
 
     private static final int ACTIVE = 1;
     private static final int SEALED = 2;
@@ -103,6 +105,7 @@ final class ManifestFormat {
     static ByteBuffer encode(Manifest manifest) {
         List<ListedSegment> segments = manifest.segments();
         List<StoreId> origins = new ArrayList<>(manifest.origins());
+        addHistory(manifest, origins);
         addKept(manifest, origins);
         if (!possible(segments.size(), origins.size())) {
             throw new IllegalArgumentException(segments.size() + " segments of " + origins.size()
@@ -132,6 +135,15 @@ final class ManifestFormat {
         return file.flip();
     }
 
+    private static void addHistory(Manifest manifest, List<StoreId> origins) {
+        if (!manifest.history().epochs().isEmpty()) {
+            origins.add(new StoreId(HISTORY, manifest.generation()));
+            for (History.Epoch epoch : manifest.history().epochs()) {
+                origins.add(new StoreId(epoch.id(), epoch.last()));
+            }
+        }
+    }
+
     private static void addKept(Manifest manifest, List<StoreId> origins) {
         KeptChanges kept = manifest.kept();
         if (kept != null) {
@@ -142,28 +154,39 @@ final class ManifestFormat {
     }
 
     /**
-     * Takes what is kept off the list; null if there is nothing, or an older release has written the MANIFEST since.
+     * Removes a marker and all that follows it from the list, and returns the entries. Returns none if an older release
+     * has written the MANIFEST since.
      */
-    private static @Nullable KeptChanges takeKept(List<StoreId> origins, long generation) {
+    private static List<StoreId> takeSection(List<StoreId> origins, long marker, long generation) {
         for (int i = 0; i < origins.size(); i++) {
-            if (origins.get(i).high() == KEPT) {
-                List<StoreId> entries = origins.subList(i, origins.size());
-                KeptChanges kept = null;
-                if (entries.get(0).low() == generation && entries.size() > 1) {
-                    StoreId first = entries.get(1);
-                    kept = new KeptChanges(
-                            first.high(),
-                            first.low(),
-                            entries.stream()
-                                    .skip(2)
-                                    .map(entry -> new KeptChanges.Mark(entry.high(), entry.low()))
-                                    .toList());
-                }
-                entries.clear();
-                return kept;
+            if (origins.get(i).high() == marker) {
+                List<StoreId> section = origins.subList(i, origins.size());
+                List<StoreId> entries =
+                        section.get(0).low() == generation ? List.copyOf(section.subList(1, section.size())) : List.of();
+                section.clear();
+                return entries;
             }
         }
-        return null;
+        return List.of();
+    }
+
+    private static @Nullable KeptChanges kept(List<StoreId> entries) {
+        if (entries.isEmpty()) {
+            return null;
+        }
+        List<KeptChanges.Mark> marks = new ArrayList<>();
+        for (StoreId entry : entries.subList(1, entries.size())) {
+            marks.add(new KeptChanges.Mark(entry.high(), entry.low()));
+        }
+        return new KeptChanges(entries.get(0).high(), entries.get(0).low(), marks);
+    }
+
+    private static History history(List<StoreId> entries) {
+        List<History.Epoch> epochs = new ArrayList<>();
+        for (StoreId entry : entries) {
+            epochs.add(new History.Epoch(entry.high(), entry.low()));
+        }
+        return new History(epochs);
     }
 
     /**
@@ -208,7 +231,8 @@ final class ManifestFormat {
 
     private static Manifest manifest(ByteBuffer file, String name, List<StoreId> stores, List<ListedSegment> segments) {
         List<StoreId> others = new ArrayList<>(stores.subList(1, stores.size()));
-        KeptChanges kept = takeKept(others, FileHeader.id(file));
+        KeptChanges kept = kept(takeSection(others, KEPT, FileHeader.id(file)));
+        History history = history(takeSection(others, HISTORY, FileHeader.id(file)));
         try {
             return new Manifest(
                     stores.get(0),
@@ -219,7 +243,7 @@ final class ManifestFormat {
                     file.getInt(file.limit() - CHECKSUM_LENGTH - KEYDIR_LENGTH),
                     others,
                     segments,
-                    kept);
+                    kept, history);
         } catch (IllegalArgumentException e) {
             throw impossible(name, BODY_OFFSET, e);
         }

@@ -46,6 +46,7 @@ public final class Inside {
                 parts.reads,
                 parts.changes.hash(),
                 parts.changes.blobs(),
+ parts.clock,
                 parts.events);
     }
 

@@ -6,9 +6,13 @@ import io.stave.CorruptionException;
 import io.stave.StoreIOException;
 import io.stave.ValueTooLargeException;
 import io.stave.blob.BlobReference;
+import io.stave.engine.changes.ChangeSearch.End;
 import io.stave.engine.changes.ChangeSearch.Place;
+import io.stave.engine.changes.ChangeSearch.Window;
 import io.stave.engine.common.ExpiryClock;
+import io.stave.engine.common.KeyBytes;
 import io.stave.engine.range.SegmentReplacedException;
+import io.stave.engine.read.ObservedVersion;
 import io.stave.engine.read.ReadPath;
 import io.stave.io.FileErrors;
 import io.stave.keydir.Fingerprint;
@@ -18,12 +22,15 @@ import io.stave.segment.RecordCursor;
 import io.stave.segment.RecordFormat;
 import java.io.IOException;
 import java.time.Duration;
-import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads the changes that one {@link ChangeSearch} after the other has found. It holds no file: if a merge takes away
- * what is to be read, it searches again behind the last change.
+ * Turns the windows of a {@link ChangeSearch} into changes. It pins no file: if a merge replaces a segment, it searches
+ * again after the last change.
+ *
+ * <p>The position moves with each record. The version moves only where the follower has a state of the store: at the
+ * head, and at the end of a batch as long as the follower is <em>exact</em>, which means that it has missed no write
+ * except those superseded within their window.
  */
 final class ChangeCursor implements Changes.Cursor {
 
@@ -34,36 +41,38 @@ final class ChangeCursor implements Changes.Cursor {
     private final ChangeSearch search;
 
     private final Fingerprint fingerprint = new Fingerprint();
-    private final KeyRange range = new KeyRange();
-    private final Location present = new Location();
+    private final KeyRange key = new KeyRange();
+    private final Location newest = new Location();
 
-    /** What the last search has found, and how much of it was read. */
-    private List<Place> places = List.of();
-
+    private @Nullable Window window;
     private int next;
 
-    /** Whether {@link #settle} has not been called yet for the last search. */
-    private boolean reading;
+    private boolean exact;
 
-    /** Deletes up to here are of no interest: whoever begins with nothing has none of the keys. */
-    private final long empty;
+    /** Whether a record of this window was left out for one that only a later window has. */
+    private boolean skippedAhead;
 
-    /** Every change up to here was returned, or is shown by a newer one. */
+    // As in ResumeToken.
+    private final long baseline;
     private long position;
-
     private long version;
+    private long witness;
+    private long epoch;
+
     private volatile boolean closed;
 
-    /** Begins behind a version; {@code most} is how many changes are looked for at a time. */
-    ChangeCursor(StoreChanges.Store store, byte[] prefix, boolean values, long version, int most) {
+    ChangeCursor(StoreChanges.Store store, byte[] prefix, boolean values, ResumeToken start, int maxWindow) {
         this.store = store;
         this.source = store.source();
         this.reads = store.reads();
         this.values = values;
-        this.search = new ChangeSearch(reads, prefix, most);
-        this.empty = version == 0 ? source.from() : 0;
-        this.position = version;
-        this.version = version;
+        this.search = new ChangeSearch(reads, prefix, maxWindow);
+        this.baseline = start.baseline();
+        this.position = start.position();
+        this.version = start.version();
+        this.witness = start.witness();
+        this.epoch = start.epoch();
+        this.exact = position == version;
     }
 
     @Override
@@ -86,79 +95,113 @@ final class ChangeCursor implements Changes.Cursor {
     }
 
     @Override
-    public void close() {
-        closed = true;
+    public String token() {
+        return new ResumeToken(store.id(), epoch, witness, position, version, baseline).encode();
     }
 
-    /** Returns the next change that there is by now, or null. */
+    @Override
+    public void close() {
+        if (!closed) {
+            closed = true;
+            source.wake();
+        }
+    }
+
+    private void ensureOpen() {
+        if (closed) {
+            throw new IllegalStateException("the cursor is closed");
+        }
+    }
+
+    /** Returns the next change that is durable by now, or null. */
     private @Nullable Change find() {
         while (true) {
-            if (closed) {
-                throw new IllegalStateException("the cursor is closed");
-            }
+            ensureOpen();
             try {
-                while (next < places.size()) {
-                    Change change = read(places.get(next));
-                    passed();
+                Window current = window == null ? search() : window;
+                while (next < current.places().size()) {
+                    Change change = consume(current.places().get(next));
                     if (change != null) {
                         return change;
                     }
                 }
-                settle();
-                if (!search()) {
+                finish(current);
+                if (current.end() == End.HEAD && current.places().isEmpty()) {
                     return null;
                 }
             } catch (SegmentReplacedException e) {
-                forget();
-            } catch (CorruptionException | ValueTooLargeException e) {
-                if (next < places.size()) {
-                    passed(); // this one was told, and the next call goes on
-                }
-                throw e instanceof CorruptionException damage ? store.events().corruption(damage) : e;
+                abandonWindow();
+            } catch (InterruptedException e) {
+                Thread.currentThread().interrupt();
+                return null;
+            } catch (CorruptionException e) {
+                throw store.events().corruption(e);
             } catch (IOException e) {
-                forget();
+                abandonWindow();
                 throw new StoreIOException("reading the changes of the store failed: " + FileErrors.describe(e), e);
             }
         }
     }
 
-    private void forget() {
-        places = List.of();
+    private Window search() throws IOException {
+        source.follow();
+        ChangeSource.Moment moment = source.now();
+        StoreChanges.refuseUnlessComplete(source, Math.max(position, baseline));
+        StoreChanges.refuseOtherHistory(source, witness, epoch);
+        Window found = search.find(moment, position, exact);
+        exact &= found.end() != End.MERGED;
+        skippedAhead = false;
+        dependOn(found.last());
+        window = found;
         next = 0;
-        reading = false;
+        return found;
     }
 
-    private void passed() {
-        position = places.get(next).sequence();
+    private void dependOn(long sequence) {
+        if (sequence > witness) {
+            witness = sequence;
+            epoch = source.history().idAt(sequence);
+        }
+    }
+
+    private void finish(Window consumed) {
+        window = null;
+        position = consumed.last();
+        boolean head = consumed.end() == End.HEAD;
+        exact = !skippedAhead && (exact || head);
+        if (head) {
+            position = Math.max(position, baseline);
+        }
+        if (exact && (head || consumed.end() == End.BATCH) && position >= baseline) {
+            version = position;
+        }
+    }
+
+    /** Records may have been left out for later ones of the window. */
+    private void abandonWindow() {
+        exact &= window == null;
+        window = null;
+    }
+
+    /** Returns the change of a record, or null if it is left out. Moves on unless another attempt may succeed. */
+    private @Nullable Change consume(Place place) throws SegmentReplacedException, InterruptedException {
+        Change change;
+        try {
+            change = read(place);
+        } catch (CorruptionException | ValueTooLargeException e) {
+            pass(place);
+            throw e;
+        }
+        pass(place);
+        return change;
+    }
+
+    private void pass(Place place) {
+        position = place.sequence();
         next++;
     }
 
-    /** Everything that the last search has found was read. If that was all there is, the version moves on. */
-    private void settle() {
-        if (reading && search.complete()) {
-            search.passed();
-            position = Math.max(search.reached(), empty);
-            version = position;
-        }
-        forget();
-    }
-
-    /** Looks for changes behind the position; returns whether there are any. */
-    private boolean search() throws IOException {
-        source.follow();
-        ChangeSource.Moment moment = source.now();
-        StoreChanges.refuseUnlessComplete(source, Math.max(position, empty));
-        places = search.find(moment, position);
-        reading = true;
-        if (places.isEmpty()) {
-            settle();
-            return false;
-        }
-        return true;
-    }
-
-    /** Returns what a record says, or null if a newer one of its key is found too. */
-    private @Nullable Change read(Place place) throws SegmentReplacedException {
+    private @Nullable Change read(Place place) throws SegmentReplacedException, InterruptedException {
         RecordCursor record = reads.record(place.segment(), place.offset(), place.length());
         if (record == null) {
             throw new SegmentReplacedException(place.segment().name());
@@ -167,47 +210,114 @@ final class ChangeCursor implements Changes.Cursor {
             return null;
         }
         store.hash().hash(record.buffer(), record.keyPosition(), record.keyLength(), fingerprint);
-        range.at(record.buffer(), record.keyPosition(), record.keyLength());
-        boolean newest = isNewest(place);
-        if (!newest && search.covers(present)) {
+        key.at(record.buffer(), record.keyPosition(), record.keyLength());
+        if (isRedundant(place, record)) {
             return null;
         }
-        byte[] value = null;
-        boolean deleted = record.tombstone();
-        if (values && !deleted) {
-            value = record.kind() == RecordFormat.BLOB ? large(place, record.value()) : record.value();
-            deleted = value == null;
+        if (record.tombstone()) {
+            return deletion(record);
         }
-        return new Change(
-                record.key(), record.sequence(), deleted, value, ExpiryClock.instant(deleted ? 0 : record.expiry()));
-    }
-
-    /** Looks up the key of the record that is being read; {@link #present} is where its newest record lies, if any. */
-    private boolean isNewest(Place place) {
-        present.segment = 0; // no segment has this handle
-        return reads.findWhileOpen(fingerprint.high, fingerprint.low, range, present)
-                && present.segment == place.segment().handle()
-                && present.offset == place.offset();
-    }
-
-    /** Reads a large value; returns null if it is gone because the key was written or deleted since, or has expired. */
-    private byte @Nullable [] large(Place place, byte[] reference) {
-        try {
-            return store.blobs().whole(store.blobs().open(reference));
-        } catch (CorruptionException | StoreIOException e) {
-            if (isGone(reference) && !isNewest(place)) {
-                return null;
-            }
-            throw e;
+        if (values && record.kind() == RecordFormat.BLOB) {
+            return readBlob(record);
         }
+        return put(record, values ? record.value() : null);
     }
 
-    private boolean isGone(byte[] reference) {
-        BlobReference blob = store.blobs().reference(reference);
-        try {
-            return !reads.directory().exists(blob.file());
-        } catch (IOException e) {
+    private static Change deletion(RecordCursor record) {
+        return new Change(record.key(), record.sequence(), true, null, null);
+    }
+
+    private static Change put(RecordCursor record, byte @Nullable [] value) {
+        return new Change(record.key(), record.sequence(), false, value, ExpiryClock.instant(record.expiry()));
+    }
+
+    /** Whether to leave a record out because a newer one of its key will follow. */
+    private boolean isRedundant(Place place, RecordCursor record) {
+        boolean present = reads.findWhileOpen(fingerprint.high, fingerprint.low, key, newest);
+        if (present && newest.segment == place.segment().handle() && newest.offset == place.offset()) {
             return false;
+        }
+        if (present && search.inWindow(newest)) {
+            return true;
+        }
+        boolean durable = present && search.inMoment(newest);
+        boolean catchingUp = window != null && window.end() != End.HEAD;
+        if (durable && catchingUp && !source.hasDeletes()) {
+            dependOn(source.visible()); // puts alone never add up to a state, so the version may move
+            return true;
+        }
+        // Merges may drop deletes up to the baseline unnoticed, so only live values may be shown from there.
+        boolean dead = record.sequence() <= baseline
+                && !record.tombstone()
+                && (!present || durable || newestVersion(record) != record.sequence());
+        if (dead || (durable && catchingUp && !exact)) {
+            skipAhead();
+            return true;
+        }
+        return false;
+    }
+
+    private void skipAhead() {
+        skippedAhead = true;
+        dependOn(source.visible());
+    }
+
+    /** The version of the key's newest record; 0 if it is absent. Unlike its location, a merge does not change it. */
+    private long newestVersion(RecordCursor record) {
+        ObservedVersion observed = reads.observe(fingerprint.high, fingerprint.low, KeyBytes.of(record.key()), true);
+        return observed == null ? 0 : observed.version();
+    }
+
+    private @Nullable Change readBlob(RecordCursor record) throws InterruptedException {
+        BlobReference blob = store.blobs().reference(record.value());
+        try {
+            if (blob.length() < Runtime.getRuntime().maxMemory()) {
+                return put(record, store.blobs().whole(store.blobs().open(blob)));
+            }
+        } catch (ValueTooLargeException | OutOfMemoryError e) {
+            // Reported below, with the key.
+        } catch (CorruptionException | StoreIOException e) {
+            if (exists(blob)) {
+                throw e;
+            }
+        }
+        if (exists(blob)) {
+            throw new ValueTooLargeException(blob.length(), put(record, null));
+        }
+        return withoutBlob(record, blob);
+    }
+
+    /** A blob is deleted as soon as its value has expired, or a newer write of its key is durable. */
+    private @Nullable Change withoutBlob(RecordCursor record, BlobReference blob) throws InterruptedException {
+        if (!source.eventually(() -> {
+            ensureOpen();
+            return hasExpired(record) || newestVersion(record) != record.sequence();
+        })) {
+            if (Thread.interrupted()) {
+                throw new InterruptedException();
+            }
+            throw new CorruptionException(
+                    blob.file(),
+                    0,
+                    "a blob of " + blob.length() + " bytes",
+                    "no file",
+                    "Only the key of this value is affected. Restore the value from elsewhere and put it again.");
+        }
+        skipAhead();
+        // No later record says that a value has expired.
+        boolean expired = record.hasExpiry() && newestVersion(record) <= record.sequence();
+        return expired && source.hasDeletes() ? deletion(record) : null;
+    }
+
+    private boolean hasExpired(RecordCursor record) {
+        return record.hasExpiry() && store.clock().expired(record.expiry());
+    }
+
+    private boolean exists(BlobReference blob) {
+        try {
+            return reads.directory().exists(blob.file());
+        } catch (IOException e) {
+            return true;
         }
     }
 }

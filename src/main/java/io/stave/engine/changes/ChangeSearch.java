@@ -1,206 +1,329 @@
 package io.stave.engine.changes;
 
+import io.stave.CorruptionException;
 import io.stave.engine.changes.ChangeSource.Moment;
 import io.stave.engine.changes.ChangeSource.Part;
-import io.stave.engine.range.SegmentFile;
 import io.stave.engine.range.SegmentReplacedException;
 import io.stave.engine.read.ReadPath;
-import io.stave.hint.BadHintException;
-import io.stave.hint.HintReader;
-import io.stave.io.PerThread;
 import io.stave.keydir.Location;
-import io.stave.segment.RecordCursor;
 import io.stave.segment.Segment;
 import io.stave.segment.SegmentHeader;
-import io.stave.segment.SegmentWalk;
 import java.io.IOException;
-import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.PriorityQueue;
+import org.agrona.collections.LongHashSet;
+import org.jspecify.annotations.Nullable;
 
 /**
- * Finds where the changes behind a version lie, the oldest first, and only so many at a time.
+ * Finds the records after a sequence in ascending order, one bounded window at a time, at linear total cost.
  *
- * <p>A sealed segment shows the newest record of each key by its hint. One that is still written is read, from where
- * the last search has ended. Segments are taken by their lowest sequence, and those that can only have newer changes
- * than there is place for are left for the next search. Not thread-safe.
+ * <p>Merged segments overlap and are not sorted by sequence, but they consist of long ascending runs. So a segment's
+ * hint is read once, to split it into {@linkplain Zone zones}: byte ranges, each with its lowest pending sequence. A
+ * window scans only the zones that reach into it, and hands back to them what does not fit. A log segment that is
+ * unsealed or has many changes is a single zone, read front to back. Not thread-safe.
  */
 final class ChangeSearch {
 
-    /** The most changes that one search returns; their places take 2 MB. */
-    static final int MOST = 1 << 16;
+    /** The maximum number of records in a window; their places take 2 MB. */
+    static final int MAX_WINDOW = 1 << 16;
 
-    private static final PerThread<SegmentWalk> WALK = new PerThread<>(SegmentWalk::new);
+    private static final int MIN_ZONE_BYTES = 16 << 10;
+    private static final int MAX_ZONES_PER_SEGMENT = 512;
+    private static final long NONE = Long.MAX_VALUE;
 
     private final ReadPath reads;
     private final byte[] prefix;
-    private final int most;
+    private final int maxWindow;
 
+    /** The zone that each segment of the last moment began with, by handle. */
+    private Map<Integer, Zone> segments = new HashMap<>();
+
+    /** Zones with pending records, except those that the last window has scanned. */
+    private final PriorityQueue<Zone> queue = new PriorityQueue<>(Comparator.comparingLong(zone -> zone.lowest));
+
+    private final List<Zone> scanned = new ArrayList<>();
+
+    /** The highest sequence that was seen to be durable. */
+    private long durable;
+
+    // The last window.
     private List<Place> places = new ArrayList<>();
-
-    /** No change behind this sequence has a place any more. */
+    private @Nullable LongHashSet locations;
     private long bound;
+    private long batchEnd;
 
-    /** Until where all changes were found. */
-    private long reached;
+    /** A byte range of a segment that may hold records which no window has returned yet. */
+    private static final class Zone {
+        private final SegmentChanges segment;
 
-    /** How far each segment was read of which the search does not know all, by handle. */
-    private Map<Integer, Long> ends = new HashMap<>();
+        /** Whether it is a sealed segment that has not been split yet. */
+        private boolean unsplit;
 
-    private Map<Integer, Part> parts = new HashMap<>();
+        /** Whether it has every record of a log segment, in order. */
+        private boolean sequential;
 
-    /** Where to go on in the segments that were read and not known by their hints, all of them up to here. */
-    private Map<Integer, Long> read = Map.of();
+        // No pending record has a lower sequence, or offset.
+        private long lowest = NONE;
+        private long from = NONE;
+        private long end;
 
-    /** Where a record lies. */
-    record Place(long sequence, Segment segment, int offset, int length) {}
+        Zone(SegmentChanges segment) {
+            this.segment = segment;
+        }
 
-    ChangeSearch(ReadPath reads, byte[] prefix, int most) {
+        void pending(long sequence, long offset) {
+            lowest = Math.min(lowest, sequence);
+            from = Math.min(from, offset);
+        }
+    }
+
+    /** Where a record is stored. */
+    record Place(long sequence, Zone zone, int offset, int length) {
+        Segment segment() {
+            return zone.segment.segment();
+        }
+
+        private void handBack() {
+            zone.pending(sequence, offset);
+        }
+    }
+
+    /** What a follower has after a window, if it had every write before it. */
+    enum End {
+        /** Nothing newer is durable: the store's state, whatever the follower had before. */
+        HEAD,
+        /** The store's state at the end of a batch. */
+        BATCH,
+        /** Every write, but perhaps only a part of the last batch. */
+        LOG,
+        /** Perhaps not every write: a merge drops those that are superseded. */
+        MERGED
+    }
+
+    /** All records with the prefix up to sequence {@code last}, in ascending order. */
+    record Window(List<Place> places, long last, End end) {}
+
+    ChangeSearch(ReadPath reads, byte[] prefix, int maxWindow) {
         this.reads = reads;
         this.prefix = prefix;
-        this.most = most;
+        this.maxWindow = maxWindow;
     }
 
     /**
-     * Returns where the oldest changes behind {@code after} lie, by ascending sequence.
+     * Returns the oldest records after a sequence, which must not be lower than in the previous call.
      *
-     * @throws SegmentReplacedException if a merge has taken a segment away: then another moment is needed
+     * @param exact whether to end at a state of the store if possible
+     * @throws SegmentReplacedException if a merge has replaced a segment: call again with a new moment
      */
-    List<Place> find(Moment moment, long after) throws IOException {
+    Window find(Moment moment, long after, boolean exact) throws IOException {
+        begin(moment, after);
+        while (!queue.isEmpty() && queue.peek().lowest <= Math.min(bound, moment.version())) {
+            Zone zone = queue.remove();
+            if (segments.containsKey(zone.segment.segment().handle())) {
+                scanned.add(zone);
+                if (zone.unsplit) {
+                    split(zone, after);
+                } else {
+                    scan(zone, after, moment.version());
+                }
+            }
+        }
+        trim();
+        if (bound == NONE) {
+            return new Window(places, Math.max(after, durable), End.HEAD);
+        }
+        End end = exact ? cutAtBatchEnd(after) : End.MERGED;
+        return new Window(places, bound, end);
+    }
+
+    /** Whether the last window has the record at this location. */
+    boolean inWindow(Location location) {
+        LongHashSet known = locations;
+        if (known == null) {
+            known = new LongHashSet(2 * places.size());
+            for (Place place : places) {
+                known.add(pack(place.segment().handle(), place.offset));
+            }
+            locations = known;
+        }
+        return known.contains(pack(location.segment, location.offset));
+    }
+
+    /** Whether the record at this location was durable at the last moment. */
+    boolean inMoment(Location location) {
+        Zone zone = segments.get(location.segment);
+        return zone != null && location.offset < zone.segment.part().end();
+    }
+
+    private static long pack(int handle, int offset) {
+        return (long) handle << Integer.SIZE | offset;
+    }
+
+    /** Takes back what the cursor has not consumed, and queues what the store has gained. */
+    private void begin(Moment moment, long after) {
+        places.stream().filter(place -> place.sequence > after).forEach(Place::handBack);
         places = new ArrayList<>();
-        ends = new HashMap<>();
-        parts = new HashMap<>();
-        bound = Long.MAX_VALUE;
-        reached = after;
-        moment.parts().forEach(part -> parts.put(part.segment().handle(), part));
-        List<Part> newer = moment.parts().stream()
-                .filter(part -> !part.sealed() || part.segment().maxSequence() > after)
-                .sorted(Comparator.comparingLong(part -> part.segment().minSequence()))
-                .toList();
-        for (Part part : newer) {
-            if (places.size() >= most) {
-                keepOldest();
+        locations = null;
+        bound = NONE;
+        batchEnd = 0;
+        scanned.stream().filter(zone -> zone.lowest != NONE).forEach(queue::add);
+        scanned.clear();
+        Map<Integer, Zone> present = new HashMap<>();
+        for (Part part : moment.parts()) {
+            Zone zone = segments.get(part.segment().handle());
+            if (zone == null) {
+                zone = new Zone(new SegmentChanges(reads, prefix, part));
+                zone.unsplit = part.sealed();
+                zone.sequential = !part.sealed();
+                zone.end = SegmentHeader.LENGTH;
             }
-            if (part.segment().minSequence() <= bound) {
-                take(part, moment.version(), after);
-            }
-        }
-        keepOldest();
-        return places;
-    }
-
-    /** All that the last search has found was read. If it was complete, the next one need not read the same again. */
-    void passed() {
-        read = Map.copyOf(ends);
-    }
-
-    /** Whether the last search has found all changes there were. */
-    boolean complete() {
-        return bound == Long.MAX_VALUE;
-    }
-
-    /** After a complete search: the version until which there is no other change. */
-    long reached() {
-        return reached;
-    }
-
-    /** Whether a record at this place is among those that this search, or the next one, finds. */
-    boolean covers(Location location) {
-        Part part = parts.get(location.segment);
-        return part != null && (part.sealed() || location.offset < ends.getOrDefault(location.segment, 0L));
-    }
-
-    private void take(Part part, long version, long after) throws IOException {
-        Segment segment = part.segment();
-        Long from = read.get(segment.handle());
-        if (from == null && part.sealed() && segment.hintBytes() == 0) {
-            try (HintReader hint = HintReader.open(
-                    reads.directory(), segment.storeId(), segment.id(), segment.length(), segment.digest())) {
-                hint.read(entry -> see(
-                        after,
-                        entry.sequence(),
-                        segment,
-                        entry.offset(),
-                        entry.recordLength(),
-                        entry.buffer(),
-                        entry.keyPosition(),
-                        entry.keyLength()));
-                reached = Math.max(reached, segment.maxSequence());
-                return;
-            } catch (BadHintException e) {
-                // The segment is read instead.
+            zone.segment.update(part);
+            grow(zone, part, after);
+            present.put(part.segment().handle(), zone);
+            if (part.sealed()) {
+                durable = Math.max(durable, Math.min(part.segment().maxSequence(), moment.version()));
             }
         }
-        read(part, from == null ? SegmentHeader.LENGTH : from, version, after);
+        segments = present;
     }
 
-    private void read(Part part, long from, long version, long after) throws IOException {
-        Segment segment = part.segment();
-        SegmentFile file = new SegmentFile(reads, segment, replaced -> {
-            throw new SegmentReplacedException(replaced.name());
-        });
-        SegmentWalk walk = WALK.get();
-        long end = from;
-        walk.open(file, segment.storeId(), segment.id(), from, part.end());
+    private void grow(Zone zone, Part part, long after) {
+        if (part.end() <= zone.end) {
+            return;
+        }
+        if (zone.lowest == NONE && (!part.sealed() || part.segment().maxSequence() > after)) {
+            zone.pending(part.segment().minSequence(), zone.end);
+            queue.add(zone);
+        }
+        zone.end = part.end();
+    }
+
+    /** Replaces a whole sealed segment by the zones that have wanted records. */
+    private void split(Zone whole, long after) throws IOException {
+        long zoneBytes = Math.max(MIN_ZONE_BYTES, whole.end / MAX_ZONES_PER_SEGMENT + 1);
+        Map<Long, Zone> zones = new HashMap<>();
+        long[] wanted = {0};
+        SegmentChanges.Visitor assign = (sequence, offset, length, matches, endsBatch) -> {
+            if (matches && sequence > after) {
+                Zone zone = zones.computeIfAbsent(offset / zoneBytes, unused -> new Zone(whole.segment));
+                zone.pending(sequence, offset);
+                zone.end = Math.max(zone.end, (long) offset + length);
+                wanted[0]++;
+            }
+            return true;
+        };
+        if (!whole.segment.listHint(assign)) {
+            whole.segment.walk(SegmentHeader.LENGTH, whole.end, assign);
+        }
+        if (wanted[0] >= maxWindow && whole.segment.isLog()) {
+            // Superseded records, which the hint omits, let windows end at states of the store.
+            whole.sequential = true;
+            queue.add(whole);
+        } else {
+            whole.lowest = NONE;
+            queue.addAll(zones.values());
+        }
+        whole.unsplit = false;
+        scanned.remove(scanned.size() - 1);
+    }
+
+    private void scan(Zone zone, long after, long version) throws IOException {
+        long lowest = zone.lowest;
+        long from = zone.from;
+        zone.lowest = NONE;
+        zone.from = NONE;
         try {
-            for (RecordCursor record = walk.next();
-                    record != null && record.sequence() <= version;
-                    record = walk.next()) {
-                see(
-                        after,
-                        record.sequence(),
-                        segment,
-                        (int) record.offset(),
-                        record.length(),
-                        record.buffer(),
-                        record.keyPosition(),
-                        record.keyLength());
-                reached = Math.max(reached, record.sequence());
-                end = record.offset() + record.length();
-            }
-        } finally {
-            walk.close();
-        }
-        ends.put(segment.handle(), end);
-    }
-
-    private void see(
-            long after,
-            long sequence,
-            Segment segment,
-            int offset,
-            int length,
-            ByteBuffer buffer,
-            int keyPosition,
-            int keyLength) {
-        if (sequence > after && sequence <= bound && hasPrefix(buffer, keyPosition, keyLength)) {
-            places.add(new Place(sequence, segment, offset, length));
-            if (places.size() >= 2 * most) {
-                keepOldest();
-            }
+            zone.segment.walk(from, zone.end, (sequence, offset, length, matches, endsBatch) -> {
+                if (sequence > Math.min(bound, version)) {
+                    if (matches || zone.sequential) {
+                        zone.pending(sequence, offset);
+                    }
+                    return !zone.sequential;
+                }
+                durable = Math.max(durable, sequence);
+                if (endsBatch && zone.sequential) {
+                    batchEnd = sequence;
+                }
+                if (matches && sequence > after) {
+                    add(new Place(sequence, zone, offset, length));
+                }
+                return true;
+            });
+        } catch (IOException | RuntimeException | Error e) {
+            zone.pending(lowest, from);
+            throw e;
         }
     }
 
-    private boolean hasPrefix(ByteBuffer buffer, int keyPosition, int keyLength) {
-        if (keyLength < prefix.length) {
-            return false;
+    private void add(Place place) {
+        places.add(place);
+        if (places.size() >= (bound == NONE ? maxWindow : 2 * maxWindow)) {
+            trim();
         }
-        for (int i = 0; i < prefix.length; i++) {
-            if (buffer.get(keyPosition + i) != prefix[i]) {
-                return false;
-            }
-        }
-        return true;
     }
 
-    private void keepOldest() {
+    /** Sorts the window, and ends it where it is full. */
+    private void trim() {
         places.sort(Comparator.comparingLong(Place::sequence));
-        if (places.size() >= most) {
-            places.subList(most, places.size()).clear();
-            bound = places.get(most - 1).sequence();
+        if (places.size() >= maxWindow) {
+            cut(places.get(maxWindow - 1).sequence);
         }
+    }
+
+    private void cut(long last) {
+        bound = last;
+        while (!places.isEmpty() && places.get(places.size() - 1).sequence > last) {
+            places.remove(places.size() - 1).handBack();
+        }
+    }
+
+    /** Shortens the window to the last end of a batch, provided that log segments hold all of its sequences. */
+    private End cutAtBatchEnd(long after) throws IOException {
+        long covered = after;
+        long last = batchEnd <= bound ? batchEnd : 0;
+        for (SegmentChanges log : logsIn(after)) {
+            if (covered >= bound) {
+                break;
+            }
+            long first;
+            try {
+                first = log.firstSequence();
+            } catch (CorruptionException e) {
+                return End.MERGED; // reported when a window reaches it
+            }
+            if (first > covered + 1) {
+                return End.MERGED;
+            }
+            if (first > 0) {
+                covered = log.part().sealed() ? Math.max(covered, log.segment().maxSequence()) : NONE;
+                last = covered <= bound ? Math.max(last, covered) : last;
+            }
+        }
+        if (covered < bound) {
+            return End.MERGED;
+        }
+        if (last <= after) {
+            return End.LOG;
+        }
+        cut(last);
+        return End.BATCH;
+    }
+
+    /** The log segments that may reach into the window, oldest first. */
+    private List<SegmentChanges> logsIn(long after) throws IOException {
+        List<SegmentChanges> logs = new ArrayList<>();
+        for (Zone zone : segments.values()) {
+            Segment segment = zone.segment.segment();
+            boolean sealed = zone.segment.part().sealed();
+            if (segment.minSequence() <= bound && (!sealed || (segment.maxSequence() > after && zone.segment.isLog()))) {
+                logs.add(zone.segment);
+            }
+        }
+        logs.sort(Comparator.comparingLong(log -> log.segment().id()));
+        return logs;
     }
 }

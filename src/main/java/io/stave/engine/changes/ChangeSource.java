@@ -1,7 +1,9 @@
 package io.stave.engine.changes;
 
+import io.stave.manifest.History;
 import io.stave.segment.Segment;
 import java.util.List;
+import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -38,8 +40,25 @@ public interface ChangeSource {
     /** Behind this version no change is missing in the moments that were returned before this call. */
     long from();
 
-    /** The largest version that a reader can have seen, as far as this store knows. */
+    /** The highest version that a follower can have seen, as far as this store knows. */
     long newest();
+
+    /** The highest version that reads show here. */
+    long visible();
+
+    /** Which opening of the store wrote which sequences. */
+    History history();
+
+    /**
+     * Tests a condition that a durable write may have made true. A reader in another process learns of writes late, so
+     * it refreshes and tests again for some seconds, or until it is interrupted.
+     */
+    default boolean eventually(BooleanSupplier condition) {
+        return condition.getAsBoolean();
+    }
+
+    /** Makes waiting calls of {@link #await} look again soon. */
+    void wake();
 
     /** Calls {@code look} now and after each change, as {@link io.stave.engine.common.ChangeSignal#await} does. */
     <T> @Nullable T await(Supplier<@Nullable T> look, long nanos);

@@ -1,5 +1,7 @@
 package io.stave.engine.changes;
 
+import io.stave.manifest.History;
+import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -29,6 +31,26 @@ record PutSource(ChangeSource whole) implements ChangeSource {
     @Override
     public long newest() {
         return whole.newest();
+    }
+
+    @Override
+    public long visible() {
+        return whole.visible();
+    }
+
+    @Override
+    public History history() {
+        return whole.history();
+    }
+
+    @Override
+    public boolean eventually(BooleanSupplier condition) {
+        return whole.eventually(condition);
+    }
+
+    @Override
+    public void wake() {
+        whole.wake();
     }
 
     @Override

@@ -3,10 +3,12 @@ package io.stave.engine.changes;
 import io.stave.Changes;
 import io.stave.ChangesLostException;
 import io.stave.engine.common.EventDispatcher;
+import io.stave.engine.common.ExpiryClock;
 import io.stave.engine.read.BlobFiles;
 import io.stave.engine.read.ReadPath;
 import io.stave.io.StoreId;
 import io.stave.keydir.KeyHash;
+import io.stave.manifest.History;
 
 /** The changes of an open store, as {@link Changes} says. */
 public final class StoreChanges implements Changes {
@@ -17,7 +19,7 @@ public final class StoreChanges implements Changes {
 
     /** What all cursors of a store need. */
     public record Store(
-            StoreId id, ChangeSource source, ReadPath reads, KeyHash hash, BlobFiles blobs, EventDispatcher events) {}
+            StoreId id, ChangeSource source, ReadPath reads, KeyHash hash, BlobFiles blobs, ExpiryClock clock, EventDispatcher events) {}
 
     private StoreChanges(Store store, byte[] prefix, boolean values) {
         this.store = store;
@@ -44,7 +46,7 @@ public final class StoreChanges implements Changes {
     @Override
     public Changes putsOnly() {
         Store puts =
-                new Store(store.id, new PutSource(store.source), store.reads, store.hash, store.blobs, store.events);
+                new Store(store.id, new PutSource(store.source), store.reads, store.hash, store.blobs, store.clock, store.events);
         return new StoreChanges(puts, prefix, values);
     }
 
@@ -67,7 +69,46 @@ public final class StoreChanges implements Changes {
         if (version > store.source.newest()) {
             throw new ChangesLostException(version, "this store has not come so far, so the version is of another one");
         }
-        return new ChangeCursor(store, prefix, values, version, ChangeSearch.MOST);
+        return new ChangeCursor(store, prefix, values, start(store, version), ChangeSearch.MAX_WINDOW);
+    }
+
+    /** The state of a follower that has all changes up to a version. */
+    static ResumeToken start(Store store, long version) {
+        long baseline = version == 0 ? store.source.from() : 0;
+        // A reader in another process may lag behind the version, and then does not know its epoch yet.
+        long witness = Math.min(Math.max(version, baseline), store.source.visible());
+        return new ResumeToken(store.id, store.source.history().idAt(witness), witness, version, version, baseline);
+    }
+
+    @Override
+    public Cursor resume(String token) {
+        ResumeToken start = ResumeToken.decode(token);
+        store.reads.ensureOpen();
+        if (!start.store().equals(store.id)) {
+            throw new ChangesLostException(start.position(), "the token is from another store, " + start.store());
+        }
+        if (!store.source.eventually(() -> store.source.visible() >= start.witness())) {
+            throw otherHistory(start.witness());
+        }
+        refuseOtherHistory(store.source, start.witness(), start.epoch());
+        store.source.follow();
+        refuseUnlessComplete(store.source, Math.max(start.position(), start.baseline()));
+        return new ChangeCursor(store, prefix, values, start, ChangeSearch.MAX_WINDOW);
+    }
+
+    /** Throws unless this version was written in this epoch. */
+    static void refuseOtherHistory(ChangeSource source, long version, long epoch) {
+        if (source.history().idAt(version) != epoch) {
+            throw otherHistory(version);
+        }
+    }
+
+    private static ChangesLostException otherHistory(long version) {
+        return new ChangesLostException(
+                version,
+                "that version is from another history of this store. Its directory was put back to an older copy, a"
+                        + " crash lost writes that were not synced, or it has been reopened for writing over "
+                        + History.MAX_EPOCHS + " times or by an older release");
     }
 
     /** Throws if changes behind this version may be missing in the moments that were returned before. */

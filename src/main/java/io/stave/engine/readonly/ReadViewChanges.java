@@ -3,10 +3,12 @@ package io.stave.engine.readonly;
 import io.stave.StoreIOException;
 import io.stave.engine.changes.ChangeSource;
 import io.stave.io.FileErrors;
+import io.stave.manifest.History;
 import io.stave.segment.Segment;
 import java.io.IOException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
+import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -15,6 +17,9 @@ final class ReadViewChanges implements ChangeSource {
 
     /** Nobody tells a reader that there is something new. */
     private static final long LOOK_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
+
+    /** A writer marks what it has synced within five seconds, usually within half a second. */
+    private static final long MAX_LAG_NANOS = TimeUnit.SECONDS.toNanos(6);
 
     private final SecondaryStore store;
 
@@ -46,6 +51,26 @@ final class ReadViewChanges implements ChangeSource {
     public long newest() {
         return Long.MAX_VALUE;
     }
+
+    @Override
+    public long visible() {
+        ReadView view = store.view();
+        return Math.max(view.version(), view.manifest().history().last());
+    }
+
+    @Override
+    public History history() {
+        return store.view().manifest().history();
+    }
+
+    @Override
+    public boolean eventually(BooleanSupplier condition) {
+        return condition.getAsBoolean() || await(() -> condition.getAsBoolean() ? this : null, MAX_LAG_NANOS) != null;
+    }
+
+    /** Does nothing: {@link #await} polls. */
+    @Override
+    public void wake() {}
 
     @Override
     public <T> @Nullable T await(Supplier<@Nullable T> look, long nanos) {

@@ -130,7 +130,7 @@ public final class SecondaryStore {
         this.reads = new ReadPath(reading, counters, new ReadLatency());
         this.completeFrom = completeFrom(view);
         this.changes = new StoreChanges.Store(
-                view.manifest().storeId(), new ReadViewChanges(this), reads, hash, blobFiles, events);
+                view.manifest().storeId(), new ReadViewChanges(this), reads, hash, blobFiles, clock, events);
     }
 
     /** Work that succeeds if all files exist that a MANIFEST lists. */
@@ -363,7 +363,7 @@ public final class SecondaryStore {
         return kept == null ? loaded : loaded.notBefore(kept.from());
     }
 
-    /** A writer who keeps nothing for others does not say what it has dropped, which may be anything until now. */
+    /** An older release may not say what it has dropped, which may be anything until now. */
     private static long completeFrom(ReadView loaded) {
         KeptChanges kept = loaded.manifest().kept();
         return kept == null ? loaded.version() : kept.from();

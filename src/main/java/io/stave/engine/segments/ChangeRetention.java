@@ -106,8 +106,8 @@ public final class ChangeRetention {
     }
 
     /** What the next MANIFEST is to say. */
-    synchronized @Nullable KeptChanges kept() {
-        return keeps(clock.forDropping()) ? new KeptChanges(from, followed, marks) : null;
+    synchronized KeptChanges kept() {
+        return keeps(clock.forDropping()) ? new KeptChanges(from, followed, marks) : new KeptChanges(from, NEVER, List.of());
     }
 
     private boolean keeps(long now) {

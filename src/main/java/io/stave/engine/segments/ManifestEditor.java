@@ -6,6 +6,7 @@ import io.stave.engine.common.Failures;
 import io.stave.io.NoSpaceException;
 import io.stave.io.StoreDirectory;
 import io.stave.io.StoreId;
+import io.stave.manifest.History;
 import io.stave.manifest.ListedSegment;
 import io.stave.manifest.Manifest;
 import io.stave.manifest.ManifestFile;
@@ -48,6 +49,10 @@ public final class ManifestEditor {
     private boolean closing;
 
     private volatile long sequenceCeiling;
+    private volatile History history;
+
+    /** Whether the epoch of this opening covers sequences that a crash has skipped, and is not installed yet. */
+    private volatile boolean epochPending;
 
     /**
      * Takes over an installed MANIFEST; new ids begin at {@code nextSegmentId}.
@@ -70,6 +75,28 @@ public final class ManifestEditor {
         this.retention = retention;
         this.nextSegmentId = nextSegmentId;
         this.sequenceCeiling = manifest.sequenceCeiling();
+        this.history = manifest.history();
+    }
+
+    /**
+     * Begins the epoch of this opening. The next MANIFEST records it, and one is installed before the first write.
+     *
+     * @param lastSequence no higher one was used before
+     */
+    public synchronized void beginEpoch(long id, long lastSequence) {
+        history = history.extendedTo(manifest.lastSealedSequence()).opened(id, lastSequence);
+        manifest = manifest.withHistory(history);
+        epochPending = history.lastEpochIsUsed();
+    }
+
+    /** Which opening of the store wrote which sequences. */
+    public History history() {
+        return history;
+    }
+
+    /** Whether a resume token issued now would not survive a crash, unless {@link #noteFollowed} is called. */
+    public boolean epochPending() {
+        return epochPending;
     }
 
     /** The store's identity, which never changes. */
@@ -174,7 +201,7 @@ public final class ManifestEditor {
      */
     public synchronized void closeCleanly(long lastSequence, LongToIntFunction keydir) {
         edit(m -> {
-            Manifest last = m.withSequenceCeiling(lastSequence).withSegmentIdCeiling(nextSegmentId - 1);
+            Manifest last = m.withSequenceCeiling(lastSequence).withSegmentIdCeiling(nextSegmentId - 1).withHistory(m.history().extendedTo(lastSequence));
             return last.withKeydir(keydir.applyAsInt(last.generation()));
         });
     }
@@ -199,6 +226,8 @@ public final class ManifestEditor {
         }
         manifest = next;
         sequenceCeiling = next.sequenceCeiling();
+        history = next.history();
+        epochPending = false;
     }
 
     private void install(Manifest next) throws IOException {

@@ -335,7 +335,8 @@ class ChangesProperties {
             /** Needs many searches for few changes. */
             private Changes.Cursor few(long after) {
                 try (Changes.Cursor unused = store.changes(new byte[0]).after(after)) {
-                    return new ChangeCursor(Inside.changes(store), new byte[0], true, after, 1 + random.nextInt(5));
+                    StoreChanges.Store changes = Inside.changes(store);
+return new ChangeCursor(changes, new byte[0], true, StoreChanges.start(changes, after), 1 + random.nextInt(5));
                 }
             }
 

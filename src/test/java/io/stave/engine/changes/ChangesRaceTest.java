@@ -25,12 +25,8 @@ class ChangesRaceTest {
     private final AtomicReference<Runnable> meanwhile = new AtomicReference<>(NOTHING);
 
     private Changes.Cursor follow(Stave store, long version) {
-        return new ChangeCursor(
-                Inside.changes(store, () -> meanwhile.getAndSet(NOTHING).run()),
-                new byte[0],
-                true,
-                version,
-                ChangeSearch.MOST);
+        StoreChanges.Store changes = Inside.changes(store, () -> meanwhile.getAndSet(NOTHING).run());
+        return new ChangeCursor(changes, new byte[0], true, StoreChanges.start(changes, version), ChangeSearch.MAX_WINDOW);
     }
 
     private static Stave open() {

@@ -264,16 +264,16 @@ class ChangesTest {
             store.delete(bytes("a"));
             store.merge();
             assertEquals(0, store.stats().space().tombstoneBytes());
-            assertNull(ManifestFile.read(directory).kept());
+            assertEquals(List.of(), ManifestFile.read(directory).kept().marks());
             assertThrows(ChangesLostException.class, () -> behind(store, version));
             try (Snapshot snapshot = store.snapshot()) {
                 assertEquals(List.of(), behind(store, snapshot.version()));
             }
-            assertNotNull(ManifestFile.read(directory).kept());
+            assertFalse(ManifestFile.read(directory).kept().marks().isEmpty());
             clock.advance(DAY.toMillis() * 2);
             store.put(bytes("b"), bytes("1"));
             store.merge();
-            assertNull(ManifestFile.read(directory).kept());
+            assertEquals(List.of(), ManifestFile.read(directory).kept().marks());
         }
     }
 

@@ -1,0 +1,62 @@
+package io.stave.engine.changes;
+
+import io.stave.io.StoreId;
+import java.nio.ByteBuffer;
+import java.util.Base64;
+import java.util.zip.CRC32C;
+
+/**
+ * The state of a cursor, as {@link io.stave.Changes.Cursor#token()} returns it. Encoded in URL-safe Base64: u8 format,
+ * the components in order as u64, and a CRC32C, so that a mistyped token cannot skip changes.
+ *
+ * @param epoch the id that the store's {@link io.stave.manifest.History} has for {@code witness}
+ * @param witness the highest sequence that the follower's state depends on
+ * @param position every change up to here was returned, or is superseded by a later one
+ * @param version what {@link io.stave.Changes.Cursor#version()} returns
+ * @param baseline for a follower that began with nothing: deletes up to here are of keys that it never got. Else 0
+ */
+record ResumeToken(StoreId store, long epoch, long witness, long position, long version, long baseline) {
+
+    private static final byte FORMAT = 16;
+    private static final int CHECKED_LENGTH = 1 + StoreId.LENGTH + 5 * Long.BYTES;
+    private static final int LENGTH = CHECKED_LENGTH + Integer.BYTES;
+    private static final int TEXT_LENGTH = (4 * LENGTH + 2) / 3;
+
+    String encode() {
+        ByteBuffer bytes = ByteBuffer.allocate(LENGTH).put(FORMAT);
+        bytes.putLong(store.high()).putLong(store.low()).putLong(epoch);
+        bytes.putLong(witness).putLong(position).putLong(version).putLong(baseline);
+        bytes.putInt(checksum(bytes));
+        return Base64.getUrlEncoder().withoutPadding().encodeToString(bytes.array());
+    }
+
+    /** Throws {@link IllegalArgumentException} unless {@link #encode} has returned the text. */
+    static ResumeToken decode(String text) {
+        if (text.length() != TEXT_LENGTH) {
+            throw new IllegalArgumentException(
+                    "not a resume token: expected " + TEXT_LENGTH + " characters, got " + text.length());
+        }
+        ByteBuffer bytes;
+        try {
+            bytes = ByteBuffer.wrap(Base64.getUrlDecoder().decode(text));
+        } catch (IllegalArgumentException e) {
+            throw new IllegalArgumentException("not a resume token: it is not URL-safe Base64", e);
+        }
+        if (bytes.limit() != LENGTH || bytes.get() != FORMAT || bytes.getInt(CHECKED_LENGTH) != checksum(bytes)) {
+            throw new IllegalArgumentException("not a resume token: its format or checksum is wrong");
+        }
+        return new ResumeToken(
+                new StoreId(bytes.getLong(), bytes.getLong()),
+                bytes.getLong(),
+                bytes.getLong(),
+                bytes.getLong(),
+                bytes.getLong(),
+                bytes.getLong());
+    }
+
+    private static int checksum(ByteBuffer bytes) {
+        CRC32C crc = new CRC32C();
+        crc.update(bytes.array(), 0, CHECKED_LENGTH);
+        return (int) crc.getValue();
+    }
+}

@@ -1,0 +1,155 @@
+package io.stave.engine.changes;
+
+import io.stave.CorruptionException;
+import io.stave.engine.changes.ChangeSource.Part;
+import io.stave.engine.range.SegmentFile;
+import io.stave.engine.range.SegmentReplacedException;
+import io.stave.engine.read.ReadPath;
+import io.stave.hint.BadHintException;
+import io.stave.hint.HintReader;
+import io.stave.io.PerThread;
+import io.stave.segment.RecordCursor;
+import io.stave.segment.RecordFormat;
+import io.stave.segment.Segment;
+import io.stave.segment.SegmentHeader;
+import io.stave.segment.SegmentWalk;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import org.jspecify.annotations.Nullable;
+
+/** Lists the records of one segment for one cursor, from the hint or from the segment itself. Not thread-safe. */
+final class SegmentChanges {
+
+    private static final PerThread<SegmentWalk> WALK = new PerThread<>(SegmentWalk::new);
+
+    private final ReadPath reads;
+    private final byte[] prefix;
+    private Part part;
+    private @Nullable SegmentHeader header;
+    private long firstSequence;
+
+    /** Receives records. */
+    @FunctionalInterface
+    interface Visitor {
+        /**
+         * Returns whether to go on; a hint is always read to its end.
+         *
+         * @param matches whether the key has the cursor's prefix
+         * @param endsBatch whether the record is known to be the last one of its batch, or a single write
+         */
+        boolean visit(long sequence, int offset, int length, boolean matches, boolean endsBatch);
+    }
+
+    SegmentChanges(ReadPath reads, byte[] prefix, Part part) {
+        this.reads = reads;
+        this.prefix = prefix;
+        this.part = part;
+    }
+
+    Part part() {
+        return part;
+    }
+
+    Segment segment() {
+        return part.segment();
+    }
+
+    /** The segment may have grown or been sealed. */
+    void update(Part now) {
+        part = now;
+    }
+
+    /**
+     * Whether writers appended this segment. Then it has every write of its range, in order, and marks batches. The
+     * output of a merge does none of this.
+     */
+    boolean isLog() throws IOException {
+        SegmentHeader known = header;
+        if (known == null) {
+            known = SegmentHeader.read(file());
+            header = known;
+        }
+        return known.baseSequence() > 0;
+    }
+
+    /** The sequence of the first record, which {@link Segment#minSequence} only bounds; 0 if there is none. */
+    long firstSequence() throws IOException {
+        if (firstSequence == 0) {
+            walk(SegmentHeader.LENGTH, part.end(), (sequence, offset, length, matches, endsBatch) -> {
+                firstSequence = sequence;
+                return false;
+            });
+        }
+        return firstSequence;
+    }
+
+    /** Lists the newest record of each key, in key order; returns false if the segment has no usable hint. */
+    boolean listHint(Visitor visitor) {
+        Segment segment = segment();
+        if (!part.sealed() || segment.hintBytes() != 0) {
+            return false;
+        }
+        try (HintReader hint = HintReader.open(
+                reads.directory(), segment.storeId(), segment.id(), segment.length(), segment.digest())) {
+            hint.read(entry -> {
+                boolean matches = hasPrefix(entry.buffer(), entry.keyPosition(), entry.keyLength());
+                boolean unused = visitor.visit(entry.sequence(), entry.offset(), entry.recordLength(), matches, false);
+            });
+            return true;
+        } catch (BadHintException e) {
+            return false;
+        }
+    }
+
+    /**
+     * Lists the records between two offsets. Nothing tells where the record after a damaged one begins, so from there on
+     * the hint is used.
+     *
+     * @throws CorruptionException if a record is damaged and there is no hint
+     */
+    void walk(long from, long end, Visitor visitor) throws IOException {
+        SegmentWalk walk = WALK.get();
+        walk.open(file(), segment().storeId(), segment().id(), from, end);
+        try {
+            RecordCursor record = walk.next();
+            while (record != null && visit(record, visitor)) {
+                record = walk.next();
+            }
+        } catch (CorruptionException e) {
+            long damaged = walk.offset();
+            if (!listHint((sequence, offset, length, matches, endsBatch) ->
+                    offset < damaged || offset >= end || visitor.visit(sequence, offset, length, matches, false))) {
+                throw e;
+            }
+        } finally {
+            walk.close();
+        }
+    }
+
+    private boolean visit(RecordCursor record, Visitor visitor) {
+        return visitor.visit(
+                record.sequence(),
+                (int) record.offset(),
+                record.length(),
+                hasPrefix(record.buffer(), record.keyPosition(), record.keyLength()),
+                (record.flags() & RecordFormat.CONTINUES) == 0);
+    }
+
+    private SegmentFile file() {
+        return new SegmentFile(reads, segment(), replaced -> {
+            throw new SegmentReplacedException(replaced.name());
+        });
+    }
+
+    private boolean hasPrefix(ByteBuffer buffer, int keyPosition, int keyLength) {
+        if (keyLength < prefix.length) {
+            return false;
+        }
+        for (int i = 0; i < prefix.length; i++) {
+            if (buffer.get(keyPosition + i) != prefix[i]) {
+                return false;
+            }
+        }
+        return true;
+    }
+}

@@ -1,0 +1,174 @@
+package io.stave.engine.changes;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertNull;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.stave.BlobWriter;
+import io.stave.Change;
+import io.stave.Changes;
+import io.stave.CorruptionException;
+import io.stave.MergePolicy;
+import io.stave.Options;
+import io.stave.ReadOnlyStave;
+import io.stave.Stave;
+import io.stave.ValueTooLargeException;
+import io.stave.WriteOptions;
+import io.stave.engine.Engine;
+import io.stave.engine.Inside;
+import io.stave.engine.ReadOnlyEngine;
+import io.stave.engine.model.SimulatedProcess;
+import io.stave.engine.support.QuietLog;
+import io.stave.engine.support.TestClock;
+import io.stave.io.SimulatedDirectory;
+import java.io.IOException;
+import java.lang.ref.Reference;
+import java.nio.ByteBuffer;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.ExtendWith;
+import org.junit.jupiter.api.io.TempDir;
+
+/** A cursor reports only what happened to a blob, and always gets past it. */
+@ExtendWith(QuietLog.class)
+class BlobChangesTest {
+
+    private static final byte[] ALL = {};
+    private static final byte[] BLOB = "blob".getBytes();
+
+    private final TestClock clock = new TestClock(1L << 40);
+    private final Options options = Options.defaults()
+            .blobThreshold(1024)
+            .mergePolicy(MergePolicy.manual())
+            .clock(clock);
+    private final SimulatedDirectory disk = new SimulatedDirectory();
+
+    private static List<String> take(Changes.Cursor changes) {
+        List<String> taken = new ArrayList<>();
+        for (Change c = changes.next(Duration.ZERO); c != null; c = changes.next(Duration.ZERO)) {
+            taken.add(new String(c.key()) + (c.deleted() ? " deleted" : " " + c.value().length));
+        }
+        return taken;
+    }
+
+    private List<String> blobFiles() throws IOException {
+        return disk.list().stream().filter(name -> name.endsWith(".blob")).toList();
+    }
+
+    @Test
+    void replacedBlobIsNoDeleteAndTheVersionWaitsForItsSuccessor() throws IOException {
+        try (Stave store = Engine.open(disk, options, true);
+                Changes.Cursor changes = store.changes(ALL).after(0)) {
+            store.put("first".getBytes(), new byte[1]);
+            store.put(BLOB, new byte[2000]);
+            changes.next(Duration.ZERO);
+            long replaced = store.put(BLOB, new byte[3000]);
+            assertEquals(1, blobFiles().size());
+            Change next = changes.next(Duration.ZERO);
+            assertFalse(next.deleted());
+            assertEquals(replaced, next.version());
+            assertEquals(0, changes.version());
+            assertNull(changes.next(Duration.ZERO));
+            assertEquals(replaced, changes.version());
+        }
+    }
+
+    @Test
+    void deletedBlobIsReportedOnce() {
+        try (Stave store = Engine.open(disk, options, true);
+                Changes.Cursor changes = store.changes(ALL).after(0)) {
+            store.put(BLOB, new byte[2000]);
+            store.delete(BLOB);
+            assertEquals(List.of("blob deleted"), take(changes));
+        }
+    }
+
+    @Test
+    void expiredBlobIsADeleteOnceItsFileIsGone() throws IOException {
+        try (Stave store = Engine.open(disk, options, true);
+                Changes.Cursor changes = store.changes(ALL).after(0)) {
+            store.put(BLOB, new byte[2000], WriteOptions.defaults().timeToLive(Duration.ofMinutes(1)));
+            clock.advance(Duration.ofMinutes(2).toMillis());
+            store.mergePlan();
+            store.put("last".getBytes(), new byte[1]);
+            assertEquals(List.of(), blobFiles());
+            assertEquals(List.of("blob deleted", "last 1"), take(changes));
+        }
+    }
+
+    @Test
+    void readOnlyCursorGetsPastABlobThatTheWriterHasReplaced() {
+        try (Stave store = Engine.open(disk, options, true)) {
+            store.put(BLOB, new byte[2000]);
+            Inside.periodicSync(store).mark();
+            try (ReadOnlyStave reader = ReadOnlyEngine.open(new SimulatedProcess(disk), options, true);
+                    Changes.Cursor changes = reader.changes(ALL).after(0)) {
+                store.put(BLOB, new byte[3000]);
+                Inside.periodicSync(store).mark();
+                assertEquals(List.of("blob 3000"), take(changes));
+            }
+        }
+    }
+
+    @Test
+    void lostBlobIsReportedOnce() throws IOException {
+        try (Stave store = Engine.open(disk, options, true);
+                Changes.Cursor changes = store.changes(ALL).after(0)) {
+            store.put(BLOB, new byte[2000]);
+            store.put("last".getBytes(), new byte[1]);
+            assertTrue(disk.delete(blobFiles().get(0)));
+            assertThrows(CorruptionException.class, () -> changes.next(Duration.ZERO));
+            assertEquals(List.of("last 1"), take(changes));
+        }
+    }
+
+    @Test
+    void blobLargerThanTheHeapIsReportedWithItsKey(@TempDir Path path) throws Exception {
+        Process child = new ProcessBuilder(
+                        Path.of(System.getProperty("java.home"), "bin", "java").toString(),
+                        "-Xmx32m",
+                        "-cp",
+                        System.getProperty("java.class.path"),
+                        SmallHeap.class.getName(),
+                        path.toString())
+                .redirectErrorStream(true)
+                .start();
+        String output = new String(child.getInputStream().readAllBytes());
+        assertEquals(0, child.waitFor(), output);
+        assertTrue(output.contains("too large: blob29, too large: blob40, last"), output);
+    }
+
+    /** Follows a blob that is a little smaller than its heap, and one that is larger. */
+    static final class SmallHeap {
+        public static void main(String[] args) throws IOException {
+            try (Stave store = Stave.open(Path.of(args[0]));
+                    Changes.Cursor changes = store.changes(ALL).after(0)) {
+                for (int mebibytes : new int[] {29, 40}) {
+                    try (BlobWriter writer = store.openWriter(("blob" + mebibytes).getBytes())) {
+                        for (int i = 0; i < mebibytes; i++) {
+                            writer.write(ByteBuffer.allocate(1 << 20));
+                        }
+                        writer.commit();
+                    }
+                }
+                store.put("last".getBytes(), new byte[1]);
+                byte[] occupied = new byte[4 << 20];
+                List<String> calls = new ArrayList<>();
+                while (calls.size() < 3) {
+                    try {
+                        calls.add(new String(changes.next(Duration.ZERO).key()));
+                    } catch (ValueTooLargeException e) {
+                        calls.add("too large: " + new String(e.change().key()));
+                    }
+                }
+                System.out.println(String.join(", ", calls));
+                Reference.reachabilityFence(occupied);
+            }
+        }
+    }
+}

@@ -1,0 +1,147 @@
+package io.stave.engine.changes;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertNotNull;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import com.sun.management.ThreadMXBean;
+import io.stave.Batch;
+import io.stave.Change;
+import io.stave.Changes;
+import io.stave.CorruptionException;
+import io.stave.Durability;
+import io.stave.MergePolicy;
+import io.stave.Options;
+import io.stave.Stave;
+import io.stave.engine.Engine;
+import io.stave.engine.Inside;
+import io.stave.engine.support.QuietLog;
+import io.stave.io.SimulatedDirectory;
+import java.io.IOException;
+import java.lang.management.ManagementFactory;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.HashSet;
+import java.util.Set;
+import java.util.concurrent.FutureTask;
+import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.ExtendWith;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** A follower that is many windows behind. */
+@ExtendWith(QuietLog.class)
+class CatchUpTest {
+
+    private static final int WINDOW = 500;
+    private static final int BATCH = 70;
+    private static final Options OPTIONS =
+            Options.defaults().mergePolicy(MergePolicy.manual()).durability(Durability.OS);
+
+    private static Changes.Cursor cursor(Stave store) {
+        StoreChanges.Store changes = Inside.changes(store);
+        return new ChangeCursor(changes, new byte[0], true, StoreChanges.start(changes, 0), WINDOW);
+    }
+
+    private static void fill(Stave store, int batches) {
+        for (int i = 0; i < batches; i++) {
+            Batch batch = new Batch();
+            for (int j = 0; j < BATCH; j++) {
+                batch.put(("key" + (i * BATCH + j)).getBytes(), new byte[10]);
+            }
+            store.apply(batch);
+        }
+        store.sync();
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {4 << 10, 64 << 10, 8 << 20})
+    void versionAdvancesFromBatchEndToBatchEnd(int segmentLength) {
+        try (Stave store = Engine.open(new SimulatedDirectory(), OPTIONS.segmentLength(segmentLength), true);
+                Changes.Cursor changes = cursor(store)) {
+            fill(store, 100);
+            for (int returned = 1; returned <= 100 * BATCH; returned++) {
+                assertEquals(returned, changes.next(Duration.ZERO).version());
+                long version = changes.version();
+                assertEquals(0, version % BATCH);
+                assertTrue(version < returned && version >= returned - WINDOW, version + " after " + returned);
+            }
+        }
+    }
+
+    /** Each place that a search lists is an object, so allocated bytes count how often records are listed. */
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void costPerChangeDoesNotGrow(boolean merged) {
+        long few = allocatedPerChange(100, merged);
+        long many = allocatedPerChange(1000, merged);
+        assertTrue(many < 1.5 * few, few + " bytes per change, and " + many + " for ten times as many");
+    }
+
+    private static long allocatedPerChange(int batches, boolean merged) {
+        try (Stave store = Engine.open(new SimulatedDirectory(), OPTIONS.segmentLength(8 << 20), true);
+                Changes.Cursor changes = cursor(store)) {
+            fill(store, batches);
+            if (merged) {
+                fill(store, 1);
+                store.merge();
+            }
+            assertNotNull(changes.next(Duration.ZERO));
+            ThreadMXBean threads = (ThreadMXBean) ManagementFactory.getThreadMXBean();
+            long before = threads.getCurrentThreadAllocatedBytes();
+            int count = 1;
+            while (changes.next(Duration.ZERO) != null) {
+                count++;
+            }
+            assertEquals(batches * BATCH, count);
+            return (threads.getCurrentThreadAllocatedBytes() - before) / count;
+        }
+    }
+
+    @Test
+    void damagedRecordIsReportedOnceAndTheOthersFollow(@TempDir Path path) throws IOException {
+        try (Stave store = Stave.open(path, OPTIONS)) {
+            fill(store, 20);
+        }
+        Path segment = path.resolve("0000000000000001.seg");
+        byte[] bytes = Files.readAllBytes(segment);
+        bytes[new String(bytes, StandardCharsets.ISO_8859_1).indexOf("key600")]++;
+        Files.write(segment, bytes);
+        Set<String> keys = new HashSet<>();
+        int damaged = 0;
+        try (Stave store = Stave.open(path, OPTIONS);
+                Changes.Cursor changes = cursor(store)) {
+            for (int i = 0; i < 20 * BATCH; i++) {
+                try {
+                    Change change = changes.next(Duration.ZERO);
+                    keys.add(new String(change.key()));
+                } catch (CorruptionException e) {
+                    damaged++;
+                }
+            }
+        }
+        assertEquals(1, damaged);
+        assertEquals(20 * BATCH - 1, keys.size());
+    }
+
+    @Test
+    void closeWakesAWaitingCall(@TempDir Path path) throws Exception {
+        try (Stave store = Stave.open(path)) {
+            Changes.Cursor changes = cursor(store);
+            FutureTask<IllegalStateException> call = new FutureTask<>(
+                    () -> assertThrows(IllegalStateException.class, () -> changes.next(Duration.ofDays(1))));
+            Thread follower = new Thread(call);
+            follower.start();
+            while (follower.getState() != Thread.State.TIMED_WAITING && !call.isDone()) {
+                Thread.onSpinWait();
+            }
+            changes.close();
+            assertNotNull(call.get(1, TimeUnit.MINUTES));
+        }
+    }
+}
