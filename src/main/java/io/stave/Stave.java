@@ -478,6 +478,17 @@ public interface Stave extends StaveReader {
         return setExpiry(key, expiry, WriteOptions.defaults());
     }
 
+    /**
+     * Returns the durability of writes that name none: {@link Options#durability()} of the options that the store was
+     * opened with.
+     *
+     * @return that durability; {@link Durability#SYNC} in an implementation that does not override this method
+     * @since 0.4
+     */
+    default Durability durability() {
+        return Durability.SYNC;
+    }
+
     // ------------------------------------------------------------------------------------------------- batches
 
     /**

@@ -1,20 +1,19 @@
 package io.stave;
 
-import java.util.AbstractCollection;
 import java.util.AbstractMap;
-import java.util.AbstractSet;
+import java.util.Arrays;
 import java.util.Collection;
+import java.util.Collections;
 import java.util.Iterator;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
-import java.util.Spliterator;
-import java.util.Spliterators;
 import java.util.StringJoiner;
 import java.util.concurrent.ConcurrentMap;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.BiFunction;
 import java.util.function.Function;
+import java.util.function.Predicate;
 import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
@@ -137,18 +136,6 @@ final class TypedMap<K, V> extends AbstractMap<K, V> implements ConcurrentMap<K,
         return update(key, now -> now == null ? value : function.apply(now, value));
     }
 
-    /** The default goes on until a value equals the one read before, which without {@code equals} it never does. */
-    @Override
-    public void replaceAll(BiFunction<? super K, ? super V, ? extends V> function) {
-        Objects.requireNonNull(function);
-        for (K key : keySet()) {
-            byte[] unused = store.update(
-                    stored(key),
-                    now -> now == null ? null : values.encode(function.apply(key, values.decode(now))),
-                    WriteOptions.defaults());
-        }
-    }
-
     private @Nullable V update(K key, UnaryOperator<@Nullable V> function) {
         return decode(store.update(stored(key), now -> {
             V next = function.apply(decode(now));
@@ -160,6 +147,18 @@ final class TypedMap<K, V> extends AbstractMap<K, V> implements ConcurrentMap<K,
     @SuppressWarnings("unchecked")
     private byte[] stored(Object key) {
         return space.key(keys.encode((K) key));
+    }
+
+    /**
+     * Like {@link #stored}, but returns null for what cannot be a key: the argument of a bulk method may hold anything.
+     */
+    private byte @Nullable [] storedIfKey(@Nullable Object key) {
+        try {
+            byte[] stored = key == null ? null : stored(key);
+            return stored == null || stored.length == 0 || stored.length > Stave.MAX_KEY_LENGTH ? null : stored;
+        } catch (ClassCastException | IllegalArgumentException e) {
+            return null;
+        }
     }
 
     private @Nullable V decode(byte @Nullable [] value) {
@@ -184,90 +183,78 @@ final class TypedMap<K, V> extends AbstractMap<K, V> implements ConcurrentMap<K,
     }
 
     @Override
+    public void putAll(Map<? extends K, ? extends V> map) {
+        try (BulkWrite writes = new BulkWrite(store)) {
+            map.forEach((key, value) -> writes.put(stored(key), values.encode(value)));
+        }
+    }
+
+    /** Compares versions: the default retries until values are equal, which without {@code equals} they never are. */
+    @Override
+    public void replaceAll(BiFunction<? super K, ? super V, ? extends V> function) {
+        Objects.requireNonNull(function);
+        try (BulkWrite writes = new BulkWrite(store);
+                Range.Cursor<io.stave.Entry> entries = all().entries()) {
+            for (io.stave.Entry entry : entries) {
+                byte[] stored = space.key(entry.key());
+                K key = keys.decode(entry.key());
+                UnaryOperator<byte[]> replacement = now -> values.encode(function.apply(key, values.decode(now)));
+                if (!writes.replace(stored, entry.version(), replacement.apply(entry.value()))) {
+                    byte[] unused = store.update(
+                            stored, now -> now == null ? null : replacement.apply(now), WriteOptions.defaults());
+                }
+            }
+        }
+    }
+
+    @Override
+    public boolean containsValue(@Nullable Object value) {
+        return value != null && values().stream().anyMatch(each -> Objects.deepEquals(value, each));
+    }
+
+    @Override
     public Set<K> keySet() {
-        return new View<>() {
-            @Override
-            public Iterator<K> iterator() {
-                return new Walk<>(space.range(null, null).keys(), key -> key, keys::decode);
-            }
-
-            @Override
-            public boolean contains(Object key) {
-                return containsKey(key);
-            }
-
-            @Override
-            public boolean remove(Object key) {
-                return store.delete(stored(key)) != Stave.NO_VERSION;
-            }
-        };
+        return new KeySet();
     }
 
     @Override
     public Set<Map.Entry<K, V>> entrySet() {
-        return new View<>() {
-            @Override
-            public Iterator<Map.Entry<K, V>> iterator() {
-                return new Walk<>(space.range(null, null).entries(), io.stave.Entry::key, this::show);
-            }
-
-            private Map.Entry<K, V> show(io.stave.Entry entry) {
-                return new WritableEntry(keys.decode(entry.key()), values.decode(entry.value()));
-            }
-
-            @Override
-            public boolean contains(Object object) {
-                return object instanceof Map.Entry<?, ?> entry
-                        && entry.getKey() != null
-                        && entry.getValue() != null
-                        && Objects.deepEquals(entry.getValue(), get(entry.getKey()));
-            }
-
-            @Override
-            public boolean remove(Object object) {
-                return object instanceof Map.Entry<?, ?> entry
-                        && entry.getKey() != null
-                        && entry.getValue() != null
-                        && TypedMap.this.remove(entry.getKey(), entry.getValue());
-            }
-        };
+        return new EntrySet();
     }
 
     @Override
     public Collection<V> values() {
-        return new AbstractCollection<>() {
-            @Override
-            public Iterator<V> iterator() {
-                return new Walk<>(
-                        space.range(null, null).entries(), io.stave.Entry::key, entry -> values.decode(entry.value()));
-            }
-
-            @Override
-            public Spliterator<V> spliterator() {
-                return uncounted(iterator(), 0);
-            }
-
-            @Override
-            public int size() {
-                return TypedMap.this.size();
-            }
-
-            @Override
-            public boolean isEmpty() {
-                return TypedMap.this.isEmpty();
-            }
-
-            @Override
-            public void clear() {
-                TypedMap.this.clear();
-            }
-        };
+        return new Values();
     }
 
-    /** A stream that is told a size fails if others write before it has come to the end. */
-    private static <T> Spliterator<T> uncounted(Iterator<T> iterator, int characteristics) {
-        return Spliterators.spliteratorUnknownSize(
-                iterator, Spliterator.ORDERED | Spliterator.NONNULL | characteristics);
+    private Range all() {
+        return space.range(null, null);
+    }
+
+    /** Removes up to {@code limit} entries that match, but never a value other than the one that was tested. */
+    private boolean removeMatching(Predicate<io.stave.Entry> test, long limit) {
+        try (BulkWrite writes = new BulkWrite(store);
+                Range.Cursor<io.stave.Entry> entries = all().entries()) {
+            for (long removed = 0; removed < limit && entries.hasNext(); ) {
+                io.stave.Entry entry = entries.next();
+                byte[] stored = space.key(entry.key());
+                if (test.test(entry) && removeIfUnchanged(writes, stored, entry)) {
+                    removed++;
+                }
+            }
+            return writes.changed();
+        }
+    }
+
+    private boolean removeIfUnchanged(BulkWrite writes, byte[] stored, io.stave.Entry tested) {
+        for (io.stave.Entry now = tested;
+                now != null && Arrays.equals(now.value(), tested.value());
+                now = store.getEntry(stored)) {
+            if (writes.delete(stored, now.version())) {
+                return true;
+            }
+        }
+        return false;
     }
 
     @Override
@@ -284,25 +271,143 @@ final class TypedMap<K, V> extends AbstractMap<K, V> implements ConcurrentMap<K,
         return shown.toString();
     }
 
-    private abstract class View<T> extends AbstractSet<T> {
-        @Override
-        public Spliterator<T> spliterator() {
-            return uncounted(iterator(), Spliterator.DISTINCT);
+    private final class KeySet extends MapView.OfSet<K> {
+        KeySet() {
+            super(TypedMap.this);
         }
 
         @Override
-        public int size() {
-            return TypedMap.this.size();
+        public Iterator<K> iterator() {
+            return new Walk<>(all().keys(), key -> key, keys::decode);
         }
 
         @Override
-        public boolean isEmpty() {
-            return TypedMap.this.isEmpty();
+        public boolean contains(Object key) {
+            return containsKey(key);
         }
 
         @Override
-        public void clear() {
-            TypedMap.this.clear();
+        public boolean containsAll(Collection<?> others) {
+            return others.stream().map(TypedMap.this::storedIfKey).allMatch(key -> key != null && store.contains(key));
+        }
+
+        @Override
+        public boolean remove(Object key) {
+            return store.delete(stored(key)) != Stave.NO_VERSION;
+        }
+
+        @Override
+        public boolean removeAll(Collection<?> others) {
+            try (BulkWrite writes = new BulkWrite(store)) {
+                for (Object key : others) {
+                    byte[] stored = storedIfKey(key);
+                    if (stored != null) {
+                        writes.delete(stored);
+                    }
+                }
+                return writes.changed();
+            }
+        }
+
+        @Override
+        public boolean removeIf(Predicate<? super K> filter) {
+            Objects.requireNonNull(filter);
+            try (BulkWrite writes = new BulkWrite(store);
+                    Range.Cursor<byte[]> cursor = all().keys()) {
+                for (byte[] key : cursor) {
+                    byte[] stored = space.key(key);
+                    if (filter.test(keys.decode(key))) {
+                        writes.delete(stored);
+                    }
+                }
+                return writes.changed();
+            }
+        }
+    }
+
+    private final class EntrySet extends MapView.OfSet<Map.Entry<K, V>> {
+        EntrySet() {
+            super(TypedMap.this);
+        }
+
+        @Override
+        public Iterator<Map.Entry<K, V>> iterator() {
+            return new Walk<>(all().entries(), io.stave.Entry::key, this::show);
+        }
+
+        private Map.Entry<K, V> show(io.stave.Entry entry) {
+            return new WritableEntry(keys.decode(entry.key()), values.decode(entry.value()));
+        }
+
+        /** Returns the entry of the store that equals {@code object}, or null. */
+        private io.stave.@Nullable Entry find(@Nullable Object object) {
+            if (!(object instanceof Map.Entry<?, ?> entry)) {
+                return null;
+            }
+            byte[] stored = storedIfKey(entry.getKey());
+            io.stave.Entry found = stored == null ? null : store.getEntry(stored);
+            return found != null && Objects.deepEquals(entry.getValue(), values.decode(found.value())) ? found : null;
+        }
+
+        @Override
+        public boolean contains(Object object) {
+            return find(object) != null;
+        }
+
+        @Override
+        public boolean remove(Object object) {
+            return removeAll(Collections.singleton(object));
+        }
+
+        @Override
+        public boolean removeAll(Collection<?> others) {
+            try (BulkWrite writes = new BulkWrite(store)) {
+                for (Object object : others) {
+                    io.stave.Entry found = find(object);
+                    while (found != null && !writes.delete(found.key(), found.version())) {
+                        found = find(object);
+                    }
+                }
+                return writes.changed();
+            }
+        }
+
+        @Override
+        public boolean removeIf(Predicate<? super Map.Entry<K, V>> filter) {
+            Objects.requireNonNull(filter);
+            return removeMatching(entry -> filter.test(show(entry)), Long.MAX_VALUE);
+        }
+    }
+
+    private final class Values extends MapView<V> {
+        Values() {
+            super(TypedMap.this);
+        }
+
+        @Override
+        public Iterator<V> iterator() {
+            return new Walk<>(all().entries(), io.stave.Entry::key, entry -> values.decode(entry.value()));
+        }
+
+        @Override
+        public boolean contains(Object value) {
+            return containsValue(value);
+        }
+
+        @Override
+        public boolean remove(Object value) {
+            return removeMatching(entry -> Objects.deepEquals(value, values.decode(entry.value())), 1);
+        }
+
+        @Override
+        public boolean removeAll(Collection<?> others) {
+            return !others.isEmpty() && removeIf(others::contains);
+        }
+
+        @Override
+        public boolean removeIf(Predicate<? super V> filter) {
+            Objects.requireNonNull(filter);
+            return removeMatching(entry -> filter.test(values.decode(entry.value())), Long.MAX_VALUE);
         }
     }
 
@@ -345,7 +450,7 @@ final class TypedMap<K, V> extends AbstractMap<K, V> implements ConcurrentMap<K,
         @Override
         public T next() {
             C next = cursor.next();
-            last = keyOf.apply(next);
+            last = space.key(keyOf.apply(next)); // a copy: the caller may get the same array as its key
             return shape.apply(next);
         }
 
@@ -356,7 +461,7 @@ final class TypedMap<K, V> extends AbstractMap<K, V> implements ConcurrentMap<K,
                 throw new IllegalStateException("there is nothing to remove: call next first");
             }
             last = null;
-            long unused = space.delete(key);
+            long unused = store.delete(key);
         }
     }
 }

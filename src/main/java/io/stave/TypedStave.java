@@ -72,6 +72,11 @@ public final class TypedStave<K, V> {
      * java.util.function.UnaryOperator)} does; after the others the value never expires. Their functions may be called
      * more than once.
      *
+     * <p>Bulk methods are atomic for each key, not as a whole, and share one fsync when they end. {@code removeIf},
+     * {@code removeAll} and {@code retainAll} of the values and the entries never remove a value other than the one
+     * they tested. {@code putAll}, and {@code removeAll} of the keys and the entries, cost by the size of their
+     * argument; {@code removeAll} ignores elements that cannot be in the map.
+     *
      * <p>Iterators and streams go in the order of the keys' bytes, never throw
      * {@link java.util.ConcurrentModificationException}, and show each key as it is when they come to it.
      * {@code size()}, {@code equals} and {@code hashCode} read the whole map; {@code toString} shows the first 1,000

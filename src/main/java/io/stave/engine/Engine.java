@@ -27,6 +27,7 @@ import io.stave.engine.changes.StoreChanges;
 import io.stave.engine.common.ExpiryClock;
 import io.stave.engine.common.KeyBytes;
 import io.stave.engine.common.RecoverableErrors.Work;
+import io.stave.engine.range.Timeline;
 import io.stave.engine.read.ReadPath;
 import io.stave.engine.write.PutExpiry;
 import io.stave.engine.write.Write;
@@ -59,7 +60,10 @@ public final class Engine extends ReadCalls implements Stave {
     private final Updates updates = new Updates();
 
     private Engine(StoreComponents components, Options options) {
-        super(components.reads, components.events);
+        super(
+                components.reads,
+                components.events,
+                new Timeline(components.snapshots::published, components.clock::now, false));
         this.components = components;
         this.closing = new StoreCloser(components);
         this.options = options;
@@ -306,7 +310,7 @@ public final class Engine extends ReadCalls implements Stave {
     public Snapshot snapshot() {
         Object begun = components.events.beginOperation();
         try {
-            return components.snapshots.open(components.writeQueue);
+            return components.snapshots.open(components.writeQueue, sortedKeys());
         } finally {
             components.events.ended(begun, "snapshot");
         }
@@ -448,6 +452,11 @@ public final class Engine extends ReadCalls implements Stave {
 
     private Write delete(KeyBytes key, Condition condition, long expectedVersion, WriteOptions how) {
         return Write.delete(key, components.reads.fingerprint(key), condition, expectedVersion, durability(how));
+    }
+
+    @Override
+    public Durability durability() {
+        return options.durability();
     }
 
     private Durability durability(WriteOptions how) {

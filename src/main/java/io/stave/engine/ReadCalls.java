@@ -9,7 +9,9 @@ import io.stave.engine.common.EventDispatcher;
 import io.stave.engine.common.KeyBytes;
 import io.stave.engine.range.LiveKeys;
 import io.stave.engine.range.RangeSource;
+import io.stave.engine.range.SortedKeys;
 import io.stave.engine.range.StoreRange;
+import io.stave.engine.range.Timeline;
 import io.stave.engine.read.ReadPath;
 import java.nio.ByteBuffer;
 import org.jspecify.annotations.Nullable;
@@ -21,10 +23,10 @@ abstract class ReadCalls implements StaveReader {
     private final EventDispatcher events;
     private final LiveKeys keys;
 
-    ReadCalls(ReadPath reads, EventDispatcher events) {
+    ReadCalls(ReadPath reads, EventDispatcher events, Timeline timeline) {
         this.reads = reads;
         this.events = events;
-        this.keys = new LiveKeys(reads, events);
+        this.keys = new LiveKeys(reads, events, timeline);
     }
 
     @Override
@@ -129,6 +131,11 @@ abstract class ReadCalls implements StaveReader {
         Range range = StoreRange.of(this::keys, prefix);
         keys.ensureOpen();
         return range;
+    }
+
+    /** The sorted keys of the store, which snapshots build on. */
+    final SortedKeys sortedKeys() {
+        return keys.sorted();
     }
 
     /** Closes the files of range cursors, when the store is closed. */

@@ -11,6 +11,7 @@ import io.stave.StoreIOException;
 import io.stave.StoredRecord;
 import io.stave.engine.changes.StoreChanges;
 import io.stave.engine.merge.ManualMergePicker;
+import io.stave.engine.range.Timeline;
 import io.stave.engine.readonly.SecondaryStore;
 import io.stave.io.FileErrors;
 import io.stave.io.ReadOnlyDirectory;
@@ -27,7 +28,7 @@ public final class ReadOnlyEngine extends ReadCalls implements ReadOnlyStave {
     private final Path path;
 
     private ReadOnlyEngine(SecondaryStore store, Path path) {
-        super(store.reads, store.events);
+        super(store.reads, store.events, new Timeline(store::version, store.clock::now, true));
         this.store = store;
         this.path = path;
     }

@@ -16,6 +16,8 @@ final class HintRun extends KeyRun {
     private byte @Nullable [] held;
 
     HintRun(SegmentKeys owner, Segment segment, SortedHint.Walk walk) {
+        // A read-only store lacks the lower bound of a segment that had no record when it first saw it.
+        super(segment.minSequence() > segment.maxSequence() ? 0 : segment.minSequence(), segment.maxSequence());
         this.owner = owner;
         this.segment = segment.handle();
         this.walk = walk;

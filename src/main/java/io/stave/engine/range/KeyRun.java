@@ -9,6 +9,12 @@ import java.util.Arrays;
  */
 abstract class KeyRun {
 
+    /** No record of the run has a smaller sequence. */
+    final long minSequence;
+
+    /** No record of the run has a larger sequence. */
+    final long maxSequence;
+
     /** Where in {@link #bytes} the key begins. */
     int keyAt;
 
@@ -25,6 +31,11 @@ abstract class KeyRun {
 
     /** In epoch milliseconds, or {@link RecordFormat#NO_EXPIRY}. */
     long expiry;
+
+    KeyRun(long minSequence, long maxSequence) {
+        this.minSequence = minSequence;
+        this.maxSequence = maxSequence;
+    }
 
     /** Goes to the first key within the bounds, in their direction; false if there is none. */
     abstract boolean seek(Bounds bounds) throws IOException;

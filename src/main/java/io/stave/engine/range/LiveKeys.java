@@ -7,6 +7,7 @@ import io.stave.engine.common.KeyBytes;
 import io.stave.engine.read.ReadPath;
 import io.stave.segment.Segment;
 import java.io.IOException;
+import java.util.List;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
@@ -18,11 +19,16 @@ public final class LiveKeys implements RangeSource {
 
     private final ReadPath reads;
     private final EventDispatcher events;
+    private final Timeline timeline;
     private final SortedKeys sorted;
 
-    public LiveKeys(ReadPath reads, EventDispatcher events) {
+    /** In a read-only store, the first segment at the last walk. A full refresh replaces all segment objects. */
+    private volatile @Nullable Segment firstSegment;
+
+    public LiveKeys(ReadPath reads, EventDispatcher events, Timeline timeline) {
         this.reads = reads;
         this.events = events;
+        this.timeline = timeline;
         this.sorted = new SortedKeys(
                 reads.directory(),
                 segment -> new SegmentFile(reads, segment, replaced -> {
@@ -38,10 +44,37 @@ public final class LiveKeys implements RangeSource {
     @Override
     public MergedKeys open(Bounds bounds, Set<String> damaged) throws IOException {
         try {
-            return sorted.merge(reads.segments().stream().map(LiveKeys::part).toList(), bounds, damaged);
+            if (timeline.readOnly()) {
+                forgetIfReloaded();
+            }
+            return sorted.merge(this::view, bounds, damaged);
         } catch (CorruptionException e) {
             throw events.corruption(e);
         }
+    }
+
+    /** The sorted keys, which snapshots build on. */
+    public SortedKeys sorted() {
+        return sorted;
+    }
+
+    /** The other process may have repaired or restored the store, which can bring deleted keys back. */
+    @SuppressWarnings("ReferenceEquality")
+    private void forgetIfReloaded() {
+        List<Segment> segments = reads.segments();
+        Segment first = segments.isEmpty() ? null : segments.get(0);
+        if (first != firstSegment) {
+            sorted.forgetDeadRanges();
+            firstSegment = first;
+        }
+    }
+
+    /** Lists the segments last, so that they hold all that was published by then. */
+    private SortedKeys.View view() {
+        long published = timeline.published().getAsLong();
+        long now = timeline.now().getAsLong();
+        return new SortedKeys.View(
+                published, now, reads.segments().stream().map(LiveKeys::part).toList());
     }
 
     /** The hint of a segment that an open has found without one may still have to be written. */

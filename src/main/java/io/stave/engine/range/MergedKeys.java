@@ -1,18 +1,20 @@
 package io.stave.engine.range;
 
+import io.stave.engine.range.DeadRanges.Span;
 import java.io.IOException;
 import java.util.Arrays;
 import java.util.Collection;
 
 /**
- * Merges sorted runs into one walk that shows each key once, with its newest record. A binary heap whose top is the run
- * with the next key. Not thread-safe.
+ * Merges sorted runs into one walk that shows each key once, with its newest record, unless a {@link DeadKeyFilter}
+ * finds it dead. A binary heap whose top is the run with the next key. Not thread-safe.
  */
 public final class MergedKeys {
 
     private static final byte[] NONE = {};
 
     private final Bounds bounds;
+    private final DeadKeyFilter filter;
     private final KeyRun[] heap;
     private int size;
 
@@ -24,11 +26,13 @@ public final class MergedKeys {
     private boolean tombstone;
     private long expiry;
 
-    MergedKeys(Bounds bounds, Collection<? extends KeyRun> runs) throws IOException {
+    MergedKeys(Bounds bounds, Collection<? extends KeyRun> runs, DeadKeyFilter filter) throws IOException {
         this.bounds = bounds;
+        this.filter = filter;
         this.heap = new KeyRun[runs.size()];
         for (KeyRun run : runs) {
-            if (run.seek(bounds)) {
+            Bounds rest = filter.start(run.maxSequence);
+            if (rest != null && run.seek(rest)) {
                 heap[size++] = run;
             }
         }
@@ -37,29 +41,73 @@ public final class MergedKeys {
         }
     }
 
-    /** Goes to the next key; false if there is none within the bounds. */
+    /** Goes to the next key that may be live; false if there is none within the bounds. */
     boolean next() throws IOException {
-        if (size == 0) {
-            return false;
+        while (size > 0) {
+            KeyRun top = heap[0];
+            byte[] reached = Arrays.copyOfRange(top.bytes(), top.keyAt, top.keyAt + top.keyLength);
+            if (bounds.isBehind(reached)) {
+                size = 0;
+                break;
+            }
+            Span dead = filter.covering(reached, top.maxSequence);
+            if (dead != null) {
+                Bounds rest = filter.beyond(dead);
+                moved(rest != null && top.seek(rest));
+                filter.wasted(1);
+                continue;
+            }
+            int entries = takeNewest(reached);
+            if (filter.isDead(reached, sequence, tombstone, expiry)) {
+                filter.wasted(entries);
+                continue;
+            }
+            filter.wasted(entries - 1);
+            if (filter.startedSlowly() && filter.isPublished(sequence)) {
+                filter.onlyNewerFrom(reached, oldestRemaining(), heap.length);
+            }
+            filter.endStretch(reached);
+            key = reached.clone(); // the filter keeps the original, and callers may change theirs
+            return true;
         }
-        KeyRun top = heap[0];
-        key = Arrays.copyOfRange(top.bytes(), top.keyAt, top.keyAt + top.keyLength);
-        if (bounds.isBehind(key)) {
-            size = 0;
-            return false;
-        }
+        filter.endStretch(null);
+        return false;
+    }
+
+    /** Moves all runs past a key and keeps its newest record; returns how many records there were. */
+    private int takeNewest(byte[] reached) throws IOException {
+        int entries = 0;
         sequence = 0;
         do {
+            KeyRun top = heap[0];
             if (top.sequence > sequence) {
                 take(top);
             }
-            if (!top.next()) {
-                heap[0] = heap[--size];
+            entries++;
+            moved(top.next());
+        } while (size > 0 && heap[0].compareKey(reached) == 0);
+        return entries;
+    }
+
+    /** Restores the heap after the top run has moved. */
+    private void moved(boolean hasKey) throws IOException {
+        if (!hasKey) {
+            heap[0] = heap[--size];
+        }
+        sink(0);
+    }
+
+    /** A lower bound of the sequences that the walk can still show, the present key included. */
+    private long oldestRemaining() throws IOException {
+        long oldest = sequence;
+        byte[] to = bounds.to();
+        for (int i = 0; i < size; i++) {
+            KeyRun run = heap[i];
+            if (bounds.descending() ? run.compareKey(bounds.from()) >= 0 : to == null || run.compareKey(to) < 0) {
+                oldest = Math.min(oldest, run.minSequence);
             }
-            sink(0);
-            top = heap[0];
-        } while (size > 0 && top.compareKey(key) == 0);
-        return true;
+        }
+        return oldest;
     }
 
     private void take(KeyRun newer) {

@@ -20,11 +20,20 @@ final class RecordRun extends KeyRun {
     private boolean descending;
     private int at;
 
-    /** {@code offsets} must be sorted by the keys there. */
-    RecordRun(int segment, ReadableFile file, int[] offsets) {
+    /**
+     * The records of a run. Immutable, and shared by all walks.
+     *
+     * @param offsets sorted by the keys there
+     * @param end this run and the earlier ones cover the segment up to this offset
+     */
+    @SuppressWarnings("ArrayRecordComponent") // never compared
+    record Records(int[] offsets, long minSequence, long maxSequence, long end) {}
+
+    RecordRun(int segment, ReadableFile file, Records records) {
+        super(records.minSequence, records.maxSequence);
         this.segment = segment;
         this.file = file;
-        this.offsets = offsets;
+        this.offsets = records.offsets;
     }
 
     private static ByteBuffer allocate(int bytes) {

@@ -1,6 +1,7 @@
 package io.stave.engine.range;
 
 import io.stave.CorruptionException;
+import io.stave.engine.range.RecordRun.Records;
 import io.stave.hint.BadHintException;
 import io.stave.hint.HintCursor;
 import io.stave.hint.HintReader;
@@ -39,7 +40,7 @@ final class SegmentKeys {
     private volatile boolean hintIsNoUse;
 
     // Guarded by this.
-    private final List<int[]> runs = new ArrayList<>();
+    private final List<Records> runs = new ArrayList<>();
     private long end = SegmentHeader.LENGTH;
     private @Nullable CorruptionException damage;
 
@@ -67,17 +68,50 @@ final class SegmentKeys {
             }
             return;
         }
-        if (end < part.length() && damage == null) {
-            try {
-                read(part.length(), walk);
-            } catch (CorruptionException e) {
-                damage = e;
-            }
-        }
+        sortUpTo(part.length(), walk);
         if (damage != null && !evenIfDamaged) {
             throw damage;
         }
         runs.forEach(run -> all.add(new RecordRun(segment.handle(), file, run)));
+    }
+
+    private void sortUpTo(long length, SegmentWalk walk) throws IOException {
+        if (end < length && damage == null) {
+            try {
+                read(length, walk);
+            } catch (CorruptionException e) {
+                damage = e;
+            }
+        }
+    }
+
+    /** Starts with the runs that the store has sorted of the first {@code length} bytes of the same active segment. */
+    synchronized void startFrom(SegmentKeys store, long length, SegmentWalk walk) throws IOException {
+        if (runs.isEmpty()) {
+            for (Records run : store.runsWithin(length, walk)) {
+                runs.add(run);
+                end = run.end();
+            }
+        }
+    }
+
+    private synchronized List<Records> runsWithin(long length, SegmentWalk walk) throws IOException {
+        try {
+            sortUpTo(length, walk);
+        } catch (SegmentReplacedException e) {
+            return List.of(); // the snapshot still has the file
+        }
+        return runs.stream().takeWhile(run -> run.end() <= length).toList();
+    }
+
+    /** Whether the keys come from the hint, so that no runs are kept in memory. */
+    boolean usesHint() {
+        return hint != null;
+    }
+
+    /** Whether the runs in memory could be dropped, because the segment has got its hint since. */
+    boolean isOutdated() {
+        return hint == null && !hintIsNoUse && segment.state() == Segment.State.SEALED;
     }
 
     private @Nullable SortedHint sortedHint() throws IOException {
@@ -122,12 +156,15 @@ final class SegmentKeys {
         try (HintReader unsorted = openHint()) {
             unsorted.read(entry -> {
                 if (!sorter.add(entry)) {
-                    addRun(sorter);
+                    addRun(sorter, segment.length());
                     boolean unused = sorter.add(entry);
                 }
             });
+        } catch (BadHintException e) {
+            runs.clear();
+            throw e;
         }
-        addRun(sorter);
+        addRun(sorter, segment.length());
         end = segment.length();
     }
 
@@ -156,15 +193,15 @@ final class SegmentKeys {
         try {
             for (RecordCursor record = walk.next(); record != null; record = walk.next()) {
                 if (!add(sorter, record)) {
-                    addRun(sorter);
+                    addRun(sorter, record.offset());
                     end = record.offset();
                     boolean unused = add(sorter, record);
                 }
             }
-            addRun(sorter);
+            addRun(sorter, length);
             end = length;
         } catch (CorruptionException e) {
-            addRun(sorter);
+            addRun(sorter, walk.offset());
             end = walk.offset();
             throw e;
         } finally {
@@ -186,13 +223,17 @@ final class SegmentKeys {
     }
 
     /** Adds a run of the newest record of each key in the sorter. */
-    private void addRun(HintSorter sorter) throws IOException {
+    private void addRun(HintSorter sorter, long runEnd) throws IOException {
         sorter.sort();
         int[] run = new int[sorter.count()];
         int keys = 0;
         long newest = 0;
+        long minSequence = Long.MAX_VALUE;
+        long maxSequence = 0;
         for (int i = 0; i < run.length; i++) {
             HintCursor entry = sorter.entry(i);
+            minSequence = Math.min(minSequence, entry.sequence());
+            maxSequence = Math.max(maxSequence, entry.sequence());
             boolean another = i == 0 || !sorter.isRepeated(i - 1);
             if (another || entry.sequence() > newest) { // what a merge has written is not in the order of sequences
                 newest = entry.sequence();
@@ -201,7 +242,7 @@ final class SegmentKeys {
         }
         sorter.clear();
         if (keys > 0) {
-            addRun(Arrays.copyOf(run, keys));
+            addRun(new Records(Arrays.copyOf(run, keys), minSequence, maxSequence, runEnd));
         }
     }
 
@@ -209,12 +250,12 @@ final class SegmentKeys {
      * Adds a run, merged with earlier ones so that there are few: each record is merged about once for every doubling
      * of the records.
      */
-    private void addRun(int[] run) throws IOException {
-        int[] merged = run;
+    private void addRun(Records run) throws IOException {
+        Records merged = run;
         int left = runs.size();
-        while (left > 0 && merged.length < LONG) {
-            int[] last = runs.get(left - 1);
-            if (last.length >= LONG || last.length > 2 * merged.length) {
+        while (left > 0 && merged.offsets().length < LONG) {
+            Records last = runs.get(left - 1);
+            if (last.offsets().length >= LONG || last.offsets().length > 2 * merged.offsets().length) {
                 break;
             }
             merged = merge(last, merged);
@@ -224,15 +265,21 @@ final class SegmentKeys {
         runs.add(merged);
     }
 
-    private int[] merge(int[] one, int[] other) throws IOException {
+    private Records merge(Records earlier, Records later) throws IOException {
+        Bounds all = Bounds.between(null, null);
         MergedKeys keys = new MergedKeys(
-                Bounds.between(null, null),
-                List.of(new RecordRun(segment.handle(), file, one), new RecordRun(segment.handle(), file, other)));
-        int[] merged = new int[one.length + other.length];
+                all,
+                List.of(new RecordRun(segment.handle(), file, earlier), new RecordRun(segment.handle(), file, later)),
+                DeadKeyFilter.none(all));
+        int[] merged = new int[earlier.offsets().length + later.offsets().length];
         int count = 0;
         while (keys.next()) {
             merged[count++] = keys.offset();
         }
-        return Arrays.copyOf(merged, count);
+        return new Records(
+                Arrays.copyOf(merged, count),
+                Math.min(earlier.minSequence(), later.minSequence()),
+                Math.max(earlier.maxSequence(), later.maxSequence()),
+                later.end());
     }
 }

@@ -77,7 +77,7 @@ public final class SecondaryStore {
     private final Reclaimer reclaimer;
     private final LogTailer log;
     private final StatsReport stats;
-    private final ExpiryClock clock;
+    public final ExpiryClock clock;
     private final BlobFiles blobFiles;
     private final boolean inline;
 

@@ -59,11 +59,11 @@ final class OpenSnapshot {
     // Guarded by this.
     private final Set<Closeable> files = new HashSet<>();
 
-    OpenSnapshot(Snapshots snapshots, SnapshotPoint point, SnapshotUndoLog undoLog) {
+    OpenSnapshot(Snapshots snapshots, SnapshotPoint point, SnapshotUndoLog undoLog, SortedKeys storeKeys) {
         this.snapshots = snapshots;
         this.point = point;
         this.undoLog = undoLog;
-        this.keys = new SortedKeys(snapshots.directory(), this::file);
+        this.keys = storeKeys.forSnapshot(this::file);
     }
 
     StoreLog log() {

@@ -7,6 +7,7 @@ import io.stave.engine.range.Bounds;
 import io.stave.engine.range.MergedKeys;
 import io.stave.engine.range.RangeSource;
 import io.stave.engine.range.SortedKeys.Part;
+import io.stave.engine.range.SortedKeys.View;
 import io.stave.keydir.Location;
 import io.stave.segment.RecordCursor;
 import io.stave.segment.RecordFormat;
@@ -49,8 +50,7 @@ final class SnapshotKeys implements RangeSource {
     @Override
     public MergedKeys open(Bounds bounds, Set<String> damaged) throws IOException {
         try {
-            return snapshot.keys()
-                    .merge(snapshot.point().extents().stream().map(this::part).toList(), bounds, damaged);
+            return snapshot.keys().merge(this::view, bounds, damaged);
         } catch (CorruptionException e) {
             throw snapshots.corruption(e);
         } catch (IOException e) {
@@ -59,6 +59,15 @@ final class SnapshotKeys implements RangeSource {
         } finally {
             Reference.reachabilityFence(handle);
         }
+    }
+
+    private View view() {
+        SnapshotPoint point = snapshot.point();
+        long published = point.partlyPublished() ? 0 : point.sequence();
+        return new View(
+                published,
+                point.time(),
+                point.extents().stream().map(this::part).toList());
     }
 
     private Part part(SnapshotPoint.Extent extent) {

@@ -11,6 +11,7 @@ import io.stave.engine.common.ExpiryClock;
 import io.stave.engine.common.KeydirMemory;
 import io.stave.engine.common.StoreLog;
 import io.stave.engine.range.SegmentFile;
+import io.stave.engine.range.SortedKeys;
 import io.stave.engine.read.BlobFiles;
 import io.stave.engine.read.ReadContext;
 import io.stave.engine.read.ReadPath;
@@ -126,10 +127,10 @@ public final class Snapshots {
     // ---- opening
 
     /** Opens a snapshot of the present. That is possible even if the store has stopped writing. */
-    public Snapshot open(Barrier barrier) {
+    public Snapshot open(Barrier barrier, SortedKeys storeKeys) {
         SnapshotUndoLog undoLog = new SnapshotUndoLog(new KeydirMemory(directory, reclaimer::retire), limit);
         AtomicReference<@Nullable OpenSnapshot> taken = new AtomicReference<>();
-        Runnable capture = () -> taken.set(capture(undoLog));
+        Runnable capture = () -> taken.set(capture(undoLog, storeKeys));
         try {
             barrier.atBarrier(capture);
         } catch (StoreFailedException e) {
@@ -151,13 +152,13 @@ public final class Snapshots {
         }
     }
 
-    private synchronized @Nullable OpenSnapshot capture(SnapshotUndoLog undoLog) {
+    private synchronized @Nullable OpenSnapshot capture(SnapshotUndoLog undoLog, SortedKeys storeKeys) {
         if (closed) {
             return null;
         }
         List<Segment> listed = segments.list();
         SnapshotPoint point = SnapshotPoint.now(published, clock.now(), listed, reads.overlay());
-        OpenSnapshot snapshot = new OpenSnapshot(this, point, undoLog);
+        OpenSnapshot snapshot = new OpenSnapshot(this, point, undoLog, storeKeys);
         List<OpenSnapshot> more = new ArrayList<>(open);
         more.add(snapshot);
         open = List.copyOf(more);
