@@ -19,8 +19,8 @@ import org.jspecify.annotations.Nullable;
  * }</pre>
  *
  * <p><b>What is shown.</b> The last change of each key after the version, in version order, and only what is durable.
- * Earlier changes of the same key may or may not be shown before it. A follower that starts from a {@link Snapshot}
- * and applies each change has the store as it was at {@link Cursor#version()}.
+ * Earlier changes of the same key may or may not be shown before it. A follower that starts from a {@link Snapshot} and
+ * applies each change has the store as it was at {@link Cursor#version()}.
  *
  * <p><b>Resuming.</b> Save {@link Cursor#token()} and pass it to {@link #resume}.
  *
@@ -57,8 +57,9 @@ public interface Changes {
 
     /**
      * Begins behind a version: that of a snapshot, of {@link ReadOnlyStave#version()}, or where another cursor has come
-     * to. A version alone cannot detect that it is from another store, or that the directory was put back to an older copy: use {@link #resume} across restarts.
-     * Where writes are not forced, call {@link Stave#sync()} before the snapshot.
+     * to. A version alone cannot detect that it is from another store, or that the directory was put back to an older
+     * copy: use {@link #resume} across restarts. Where writes are not forced, call {@link Stave#sync()} before the
+     * snapshot.
      *
      * @param version the version; 0 for all there is, which always works for a reader that has nothing yet
      * @return a cursor, which the caller closes
@@ -67,13 +68,13 @@ public interface Changes {
     Cursor after(long version);
 
     /**
-     * Continues after the last change that a cursor had returned, also in another process. Use the same prefix. A reader
-     * in another process that has not seen that change yet refreshes, and waits up to six seconds for it.
+     * Continues after the last change that a cursor had returned, also in another process. Use the same prefix. A
+     * reader in another process that has not seen that change yet refreshes, and waits up to six seconds for it.
      *
      * @param token from {@link Cursor#token()}
      * @return a cursor, which the caller closes
-     * @throws ChangesLostException if changes may be missing, or the token is from another store or from another history
-     *     of this one, as when its directory was put back to an older copy
+     * @throws ChangesLostException if changes may be missing, or the token is from another store or from another
+     *     history of this one, as when its directory was put back to an older copy
      * @throws IllegalArgumentException if the text is not a token
      * @since 0.4
      */
@@ -92,8 +93,8 @@ public interface Changes {
          * @throws ChangesLostException if this cursor has been left alone for so long that changes are missing
          * @throws CorruptionException if a record is damaged; the next call goes on behind it. If it is not known where
          *     that is, it throws again
-         * @throws ValueTooLargeException if a value does not fit into the heap. It has the {@linkplain
-         *     ValueTooLargeException#change() change}, and the next call continues after it
+         * @throws ValueTooLargeException if a value does not fit into the heap. It has the
+         *     {@linkplain ValueTooLargeException#change() change}, and the next call continues after it
          * @throws IllegalStateException if the cursor is closed, also while this call waits
          */
         @Nullable
@@ -102,8 +103,8 @@ public interface Changes {
         /**
          * {@return the newest version at which the changes returned so far add up to a state of the store} It is never
          * inside a batch, and it also advances if only keys without the prefix change. It advances whenever the cursor
-         * has caught up, and about every 65,536 changes before that. But merges erase intermediate states: once a cursor
-         * is in merged data, only {@link #token()} advances until it has caught up.
+         * has caught up, and about every 65,536 changes before that. But merges erase intermediate states: once a
+         * cursor is in merged data, only {@link #token()} advances until it has caught up.
          */
         long version();
 
@@ -118,8 +119,8 @@ public interface Changes {
         }
 
         /**
-         * Closes the cursor, from any thread. A waiting {@link #next} and later ones throw {@link IllegalStateException}.
-         * Closing again does nothing.
+         * Closes the cursor, from any thread. A waiting {@link #next} and later ones throw
+         * {@link IllegalStateException}. Closing again does nothing.
          */
         @Override
         void close();

@@ -32,14 +32,18 @@ public final class ValueTooLargeException extends StaveException {
      * @since 0.4
      */
     public ValueTooLargeException(long length, Change change) {
-        super("the value of version " + change.version() + " has " + length + " bytes, which do not fit into the heap."
-                + " Read it with openReader(exception.change().key()); the cursor continues with the next change.", null);
+        super(
+                "the value of version " + change.version() + " has " + length
+                        + " bytes, which do not fit into the heap."
+                        + " Read it with openReader(exception.change().key()); the cursor continues with the next change.",
+                null);
         this.length = length;
         this.change = change;
     }
 
     /**
-     * {@return the change that a {@link Changes.Cursor} could not return, without its value; null if another call failed}
+     * {@return the change that a {@link Changes.Cursor} could not return, without its value; null if another call
+     * failed}
      *
      * @since 0.4
      */

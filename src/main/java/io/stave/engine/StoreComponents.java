@@ -205,7 +205,8 @@ public final class StoreComponents {
                 reads,
                 reading.hash(),
                 reading.blobs(),
- clock,               events);
+                clock,
+                events);
         this.report = new StatsReport(counters, recovery);
         this.healthReport = new HealthReport(directory.path(), health, space, segments);
         this.statsFile = new StatsFile(directory, this::stats, space::roomForAdvice, health, inline);

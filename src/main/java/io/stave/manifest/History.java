@@ -5,8 +5,8 @@ import java.util.List;
 
 /**
  * Which opening of a store wrote which sequences. Two copies of a directory share their store id and go on with the
- * same sequences, but each opening draws an epoch id of its own. So a sequence and its epoch id identify everything that
- * was written up to that sequence (I14).
+ * same sequences, but each opening draws an epoch id of its own. So a sequence and its epoch id identify everything
+ * that was written up to that sequence (I14).
  *
  * @param epochs oldest first; the last one is open-ended. Empty if the store's releases have recorded none
  */

@@ -35,7 +35,7 @@ public record Manifest(
         List<StoreId> origins,
         List<ListedSegment> segments,
         @Nullable KeptChanges kept,
- History history) {
+        History history) {
 
     /** The name of the file that holds the keydir. */
     public static final String KEYDIR_FILE = "KEYDIR";
@@ -93,7 +93,17 @@ public record Manifest(
             int keydir,
             List<StoreId> origins,
             List<ListedSegment> segments) {
-        this(storeId, secret, generation, sequenceCeiling, segmentIdCeiling, keydir, origins, segments, null, History.NONE);
+        this(
+                storeId,
+                secret,
+                generation,
+                sequenceCeiling,
+                segmentIdCeiling,
+                keydir,
+                origins,
+                segments,
+                null,
+                History.NONE);
     }
 
     /** Returns the first manifest of a new store: no segments, nothing reserved. */
@@ -104,7 +114,16 @@ public record Manifest(
     /** Returns the next manifest, with a higher ceiling of sequences. */
     public Manifest withSequenceCeiling(long ceiling) {
         return new Manifest(
-                storeId, secret, generation + 1, ceiling, segmentIdCeiling, NO_KEYDIR, origins, segments, kept, history);
+                storeId,
+                secret,
+                generation + 1,
+                ceiling,
+                segmentIdCeiling,
+                NO_KEYDIR,
+                origins,
+                segments,
+                kept,
+                history);
     }
 
     /** Returns the next manifest, with a higher ceiling of segment ids. */
@@ -124,7 +143,8 @@ public record Manifest(
                 NO_KEYDIR,
                 origins,
                 newSegments,
-                kept, history.extendedTo(lastSealedSequence()));
+                kept,
+                history.extendedTo(lastSealedSequence()));
     }
 
     /** Returns the next manifest, with one more segment, or with another state of one that is listed. */
@@ -143,19 +163,46 @@ public record Manifest(
                         : segment.withForced(lengths.get(segment.id())))
                 .toList();
         return new Manifest(
-                storeId, secret, generation, sequenceCeiling, segmentIdCeiling, NO_KEYDIR, origins, changed, kept, history);
+                storeId,
+                secret,
+                generation,
+                sequenceCeiling,
+                segmentIdCeiling,
+                NO_KEYDIR,
+                origins,
+                changed,
+                kept,
+                history);
     }
 
     /** Returns the same list, not the next manifest yet, with the checksum of the file that holds its keydir. */
     public Manifest withKeydir(int checksum) {
         return new Manifest(
-                storeId, secret, generation, sequenceCeiling, segmentIdCeiling, checksum, origins, segments, kept, history);
+                storeId,
+                secret,
+                generation,
+                sequenceCeiling,
+                segmentIdCeiling,
+                checksum,
+                origins,
+                segments,
+                kept,
+                history);
     }
 
     /** Returns the same list, not the next manifest yet, with what is kept for those who follow the store. */
     public Manifest withKept(@Nullable KeptChanges nowKept) {
         return new Manifest(
-                storeId, secret, generation, sequenceCeiling, segmentIdCeiling, keydir, origins, segments, nowKept, history);
+                storeId,
+                secret,
+                generation,
+                sequenceCeiling,
+                segmentIdCeiling,
+                keydir,
+                origins,
+                segments,
+                nowKept,
+                history);
     }
 
     /** Returns the same list, not the next manifest yet, with another history. */

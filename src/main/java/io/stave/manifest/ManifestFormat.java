@@ -36,8 +36,9 @@ import org.jspecify.annotations.Nullable;
  * </pre>
  *
  * then the checksum, u32, of the file KEYDIR that belongs to this MANIFEST, 0 if none does, then the CRC32C, u32, of
- * everything before it. The {@link #HISTORY history} and the {@link #KEPT retention state} follow the origins, and are counted with them. State: 1 active, 2 sealed. Flags: 1 damaged. Origin: 0 for the store's own segment, else
- * which of the origins wrote it, from 1.
+ * everything before it. The {@link #HISTORY history} and the {@link #KEPT retention state} follow the origins, and are
+ * counted with them. State: 1 active, 2 sealed. Flags: 1 damaged. Origin: 0 for the store's own segment, else which of
+ * the origins wrote it, from 1.
  */
 final class ManifestFormat {
 
@@ -161,8 +162,9 @@ final class ManifestFormat {
         for (int i = 0; i < origins.size(); i++) {
             if (origins.get(i).high() == marker) {
                 List<StoreId> section = origins.subList(i, origins.size());
-                List<StoreId> entries =
-                        section.get(0).low() == generation ? List.copyOf(section.subList(1, section.size())) : List.of();
+                List<StoreId> entries = section.get(0).low() == generation
+                        ? List.copyOf(section.subList(1, section.size()))
+                        : List.of();
                 section.clear();
                 return entries;
             }
@@ -243,7 +245,8 @@ final class ManifestFormat {
                     file.getInt(file.limit() - CHECKSUM_LENGTH - KEYDIR_LENGTH),
                     others,
                     segments,
-                    kept, history);
+                    kept,
+                    history);
         } catch (IllegalArgumentException e) {
             throw impossible(name, BODY_OFFSET, e);
         }

@@ -46,7 +46,7 @@ public final class Inside {
                 parts.reads,
                 parts.changes.hash(),
                 parts.changes.blobs(),
- parts.clock,
+                parts.clock,
                 parts.events);
     }
 

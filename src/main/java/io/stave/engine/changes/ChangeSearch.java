@@ -319,7 +319,8 @@ final class ChangeSearch {
         for (Zone zone : segments.values()) {
             Segment segment = zone.segment.segment();
             boolean sealed = zone.segment.part().sealed();
-            if (segment.minSequence() <= bound && (!sealed || (segment.maxSequence() > after && zone.segment.isLog()))) {
+            if (segment.minSequence() <= bound
+                    && (!sealed || (segment.maxSequence() > after && zone.segment.isLog()))) {
                 logs.add(zone.segment);
             }
         }

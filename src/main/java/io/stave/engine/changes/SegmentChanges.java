@@ -102,8 +102,8 @@ final class SegmentChanges {
     }
 
     /**
-     * Lists the records between two offsets. Nothing tells where the record after a damaged one begins, so from there on
-     * the hint is used.
+     * Lists the records between two offsets. Nothing tells where the record after a damaged one begins, so from there
+     * on the hint is used.
      *
      * @throws CorruptionException if a record is damaged and there is no hint
      */

@@ -19,7 +19,13 @@ public final class StoreChanges implements Changes {
 
     /** What all cursors of a store need. */
     public record Store(
-            StoreId id, ChangeSource source, ReadPath reads, KeyHash hash, BlobFiles blobs, ExpiryClock clock, EventDispatcher events) {}
+            StoreId id,
+            ChangeSource source,
+            ReadPath reads,
+            KeyHash hash,
+            BlobFiles blobs,
+            ExpiryClock clock,
+            EventDispatcher events) {}
 
     private StoreChanges(Store store, byte[] prefix, boolean values) {
         this.store = store;
@@ -45,8 +51,8 @@ public final class StoreChanges implements Changes {
 
     @Override
     public Changes putsOnly() {
-        Store puts =
-                new Store(store.id, new PutSource(store.source), store.reads, store.hash, store.blobs, store.clock, store.events);
+        Store puts = new Store(
+                store.id, new PutSource(store.source), store.reads, store.hash, store.blobs, store.clock, store.events);
         return new StoreChanges(puts, prefix, values);
     }
 

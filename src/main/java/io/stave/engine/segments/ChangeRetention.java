@@ -107,7 +107,9 @@ public final class ChangeRetention {
 
     /** What the next MANIFEST is to say. */
     synchronized KeptChanges kept() {
-        return keeps(clock.forDropping()) ? new KeptChanges(from, followed, marks) : new KeptChanges(from, NEVER, List.of());
+        return keeps(clock.forDropping())
+                ? new KeptChanges(from, followed, marks)
+                : new KeptChanges(from, NEVER, List.of());
     }
 
     private boolean keeps(long now) {

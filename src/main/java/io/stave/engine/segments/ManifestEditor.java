@@ -201,7 +201,9 @@ public final class ManifestEditor {
      */
     public synchronized void closeCleanly(long lastSequence, LongToIntFunction keydir) {
         edit(m -> {
-            Manifest last = m.withSequenceCeiling(lastSequence).withSegmentIdCeiling(nextSegmentId - 1).withHistory(m.history().extendedTo(lastSequence));
+            Manifest last = m.withSequenceCeiling(lastSequence)
+                    .withSegmentIdCeiling(nextSegmentId - 1)
+                    .withHistory(m.history().extendedTo(lastSequence));
             return last.withKeydir(keydir.applyAsInt(last.generation()));
         });
     }

@@ -72,6 +72,25 @@ final class StoreFeed implements Watchers.Source, AutoCloseable {
     }
 
     CompletableFuture<ChangedKeys> ask(ChangedKeys.Query query) {
+        CompletableFuture<ChangedKeys> response = new CompletableFuture<>();
+        var unused = CompletableFuture.supplyAsync(() -> StoreCursors.toPosition(store.get(), query), workers)
+                .thenCompose(translated -> {
+                    CompletableFuture<ChangedKeys> found = find(translated);
+                    var ignored = response.whenComplete((result, failure) -> found.cancel(false)); // a disconnect
+                    return found;
+                })
+                .thenAcceptAsync(found -> response.complete(StoreCursors.toToken(store.get(), found)), workers)
+                .exceptionally(failure -> {
+                    Throwable cause = ServiceException.cause(failure);
+                    boolean badCursor =
+                            cause instanceof ChangesLostException || cause instanceof IllegalArgumentException;
+                    response.completeExceptionally(badCursor ? cause : ServiceException.refusal(cause));
+                    return null;
+                });
+        return response;
+    }
+
+    private CompletableFuture<ChangedKeys> find(ChangedKeys.Query query) {
         String after = query.after();
         return query.valueBytes() == 0 || after == null
                 ? watchers.ask(query)
@@ -87,7 +106,7 @@ final class StoreFeed implements Watchers.Source, AutoCloseable {
         Changed found;
         try {
             store.get().sync(); // else what a list has shown might not be among the changes yet
-            Position from = Position.decode(after, id(store.get()));
+            Position from = Position.decode(after, StoreCursors.id(store.get()));
             found = read(readersOfValues, from, prefix, query.limit(), query.valueBytes());
         } catch (ChangesLostException | IllegalArgumentException e) {
             throw e;
@@ -156,13 +175,8 @@ final class StoreFeed implements Watchers.Source, AutoCloseable {
     private Position present() {
         Stave present = store.get();
         try (Snapshot now = present.snapshot()) {
-            return Position.of(id(present), now.version());
+            return Position.of(StoreCursors.id(present), now.version());
         }
-    }
-
-    /** The first half of the store's id is enough. */
-    private static long id(Stave store) {
-        return Long.parseUnsignedLong(store.changes(ALL).storeId(), 0, 2 * Long.BYTES, 16);
     }
 
     private KeyChange change(Change change) {

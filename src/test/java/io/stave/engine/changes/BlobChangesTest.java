@@ -94,7 +94,7 @@ class BlobChangesTest {
                 Changes.Cursor changes = store.changes(ALL).after(0)) {
             store.put(BLOB, new byte[2000], WriteOptions.defaults().timeToLive(Duration.ofMinutes(1)));
             clock.advance(Duration.ofMinutes(2).toMillis());
-            store.mergePlan();
+            store.planMerge();
             store.put("last".getBytes(), new byte[1]);
             assertEquals(List.of(), blobFiles());
             assertEquals(List.of("blob deleted", "last 1"), take(changes));
@@ -146,7 +146,7 @@ class BlobChangesTest {
     /** Follows a blob that is a little smaller than its heap, and one that is larger. */
     static final class SmallHeap {
         public static void main(String[] args) throws IOException {
-            try (Stave store = Stave.open(Path.of(args[0]));
+            try (Stave store = Stave.open(Path.of(args[0]), Options.defaults().blobThreshold(1024));
                     Changes.Cursor changes = store.changes(ALL).after(0)) {
                 for (int mebibytes : new int[] {29, 40}) {
                     try (BlobWriter writer = store.openWriter(("blob" + mebibytes).getBytes())) {

@@ -83,6 +83,7 @@ class ChangesProperties {
         private final Options options;
         private final TestClock clock = new TestClock(1_000_000 * HOUR);
         private final List<Reader> readers = new ArrayList<>();
+        private final Resuming resuming = new Resuming();
         private List<Written> history = new ArrayList<>();
         private SimulatedDirectory disk = new SimulatedDirectory();
         private Stave store;
@@ -125,6 +126,8 @@ class ChangesProperties {
                     mergeUntilItDies();
                 }
                 crash();
+            } else if (choice < 84) {
+                resuming.read(random.nextInt(6) == 0 ? 1000 : random.nextInt(5));
             } else {
                 readers.get(random.nextInt(readers.size())).read(random.nextInt(8) == 0 ? 1000 : random.nextInt(9));
             }
@@ -136,6 +139,7 @@ class ChangesProperties {
             clock.advance(millis);
             latest = Math.max(latest, clock.millis());
             readers.forEach(reader -> reader.away += millis);
+            resuming.away += millis;
         }
 
         private String key() {
@@ -189,6 +193,7 @@ class ChangesProperties {
 
         /** What was not forced may be lost: the newest writes, from some version on. */
         private void crash() {
+            resuming.crashed = true;
             readers.forEach(Reader::closeBeside);
             SimulatedDirectory after = disk.crash(CrashState.random(random.nextLong()));
             try {
@@ -258,6 +263,54 @@ class ChangesProperties {
 
         private static int number(byte[] value) {
             return Integer.parseInt(new String(value).trim());
+        }
+
+        /** Applies each change at once, and opens a new cursor from its token for every few. */
+        private final class Resuming {
+            private final Map<String, Written> copy = new TreeMap<>();
+            private @Nullable String token;
+            private long last;
+            private long away;
+
+            /** A token may depend on writes that were not synced. */
+            private boolean crashed;
+
+            void read(int max) {
+                try (Changes.Cursor changes = open()) {
+                    for (int i = 0; i < max; i++) {
+                        long before = changes.version();
+                        Change change = changes.next(Duration.ZERO);
+                        token = changes.token();
+                        if (change == null || changes.version() > before) {
+                            List<Written> until = history.stream()
+                                    .filter(write -> write.version <= changes.version())
+                                    .toList();
+                            assertEquals(alive(state(until)), alive(copy), () -> "at version " + changes.version());
+                        }
+                        if (change == null) {
+                            away = 0;
+                            return;
+                        }
+                        assertTrue(change.version() > last, "no change is repeated");
+                        last = change.version();
+                        copy.put(new String(change.key()), readers.get(0).written(change));
+                    }
+                } catch (ChangesLostException e) {
+                    assertTrue(crashed || away >= 22 * HOUR, e::getMessage);
+                    copy.clear();
+                    token = null;
+                    last = 0;
+                }
+            }
+
+            private Changes.Cursor open() {
+                Changes all = store.changes(new byte[0]);
+                try (Changes.Cursor checked = token == null ? all.after(0) : all.resume(token)) {
+                    crashed = false;
+                    ResumeToken start = ResumeToken.decode(checked.token());
+                    return new ChangeCursor(Inside.changes(store), new byte[0], true, start, 1 + random.nextInt(5));
+                }
+            }
         }
 
         /** Keeps a copy of the store up to date, and remembers only that and a version. */
@@ -336,7 +389,8 @@ class ChangesProperties {
             private Changes.Cursor few(long after) {
                 try (Changes.Cursor unused = store.changes(new byte[0]).after(after)) {
                     StoreChanges.Store changes = Inside.changes(store);
-return new ChangeCursor(changes, new byte[0], true, StoreChanges.start(changes, after), 1 + random.nextInt(5));
+                    return new ChangeCursor(
+                            changes, new byte[0], true, StoreChanges.start(changes, after), 1 + random.nextInt(5));
                 }
             }
 

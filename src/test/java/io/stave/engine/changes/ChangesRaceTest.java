@@ -25,8 +25,10 @@ class ChangesRaceTest {
     private final AtomicReference<Runnable> meanwhile = new AtomicReference<>(NOTHING);
 
     private Changes.Cursor follow(Stave store, long version) {
-        StoreChanges.Store changes = Inside.changes(store, () -> meanwhile.getAndSet(NOTHING).run());
-        return new ChangeCursor(changes, new byte[0], true, StoreChanges.start(changes, version), ChangeSearch.MAX_WINDOW);
+        StoreChanges.Store changes =
+                Inside.changes(store, () -> meanwhile.getAndSet(NOTHING).run());
+        return new ChangeCursor(
+                changes, new byte[0], true, StoreChanges.start(changes, version), ChangeSearch.MAX_WINDOW);
     }
 
     private static Stave open() {

@@ -172,7 +172,8 @@ class ResumeTokenTest {
         put("deleted", "a");
         store.delete("deleted".getBytes());
         StoreChanges.Store changes = Inside.changes(store);
-        ResumeToken start = new ResumeToken(changes.id(), changes.source().history().idAt(3), 3, 0, 0, 3);
+        ResumeToken start =
+                new ResumeToken(changes.id(), changes.source().history().idAt(3), 3, 0, 0, 3);
         assertEquals(List.of("a", "-deleted"), resume(store, start.encode()));
     }
 
