@@ -179,8 +179,8 @@ public final class Options {
     /**
      * Sets how many bytes of asynchronous writes, keys and values and their bookkeeping, may be accepted and not yet
      * completed. Beyond that they wait or are refused: {@link WriteOptions#overflow(Overflow)}. A single write larger
-     * than the limit is accepted when nothing else waits. The memory is outside the heap, is taken when needed, 1 MiB
-     * at a time, and counts as direct memory.
+     * than the limit is accepted when nothing else waits. The memory is on the heap, and is allocated when needed, 1
+     * MiB at a time.
      *
      * <p>More bytes let writers go on for longer while a force is slow; each write then waits longer.
      *

@@ -25,6 +25,7 @@ final class OwnChanges implements ChangeSource {
     private final ReadPath reads;
     private final LongSupplier published;
     private final ActiveLog log;
+    private final Runnable sync;
     private final ManifestEditor manifestEditor;
     private final ChangeRetention retention;
     private final ChangeSignal news;
@@ -36,12 +37,14 @@ final class OwnChanges implements ChangeSource {
             ReadPath reads,
             LongSupplier published,
             ActiveLog log,
+            Runnable sync,
             ManifestEditor manifestEditor,
             ChangeSignal news,
             BackgroundErrorHandler health) {
         this.reads = reads;
         this.published = published;
         this.log = log;
+        this.sync = sync;
         this.manifestEditor = manifestEditor;
         this.retention = manifestEditor.retention();
         this.news = news;
@@ -123,6 +126,13 @@ final class OwnChanges implements ChangeSource {
             installManifest();
         }
         return manifestEditor.history();
+    }
+
+    @Override
+    public void sync() {
+        if (!health.failed()) {
+            sync.run();
+        }
     }
 
     @Override

@@ -201,7 +201,7 @@ public final class StoreComponents {
                 writing, options, merger, inputs, controller, limiter, NanoClock.SYSTEM, this::sweep);
         this.changes = new StoreChanges.Store(
                 manifestEditor.storeId(),
-                new OwnChanges(reads, snapshots::published, log, manifestEditor, news, health),
+                new OwnChanges(reads, snapshots::published, log, writeQueue::force, manifestEditor, news, health),
                 reads,
                 reading.hash(),
                 reading.blobs(),

@@ -42,7 +42,14 @@ public final class Inside {
         };
         return new StoreChanges.Store(
                 parts.manifestEditor.storeId(),
-                new OwnChanges(parts.reads, published, parts.log, parts.manifestEditor, parts.news, parts.health),
+                new OwnChanges(
+                        parts.reads,
+                        published,
+                        parts.log,
+                        parts.writeQueue::force,
+                        parts.manifestEditor,
+                        parts.news,
+                        parts.health),
                 parts.reads,
                 parts.changes.hash(),
                 parts.changes.blobs(),

@@ -52,6 +52,9 @@ final class ChangeCursor implements Changes.Cursor {
     /** Whether a record of this window was left out for one that only a later window has. */
     private boolean skippedAhead;
 
+    /** Whether that later record may not be durable yet, so that the head would not include it. */
+    private boolean needsSync;
+
     // As in ResumeToken.
     private final long baseline;
     private long position;
@@ -73,6 +76,7 @@ final class ChangeCursor implements Changes.Cursor {
         this.witness = start.witness();
         this.epoch = start.epoch();
         this.exact = position == version;
+        this.needsSync = !exact && version < baseline;
     }
 
     @Override
@@ -145,6 +149,10 @@ final class ChangeCursor implements Changes.Cursor {
 
     private Window search() throws IOException {
         source.follow();
+        if (needsSync) {
+            source.sync();
+            needsSync = false;
+        }
         ChangeSource.Moment moment = source.now();
         StoreChanges.refuseUnlessComplete(source, Math.max(position, baseline));
         StoreChanges.refuseOtherHistory(source, witness, epoch);
@@ -251,6 +259,7 @@ final class ChangeCursor implements Changes.Cursor {
                 && !record.tombstone()
                 && (!present || durable || newestVersion(record) != record.sequence());
         if (dead || (durable && catchingUp && !exact)) {
+            needsSync |= !durable;
             skipAhead();
             return true;
         }

@@ -57,6 +57,9 @@ public interface ChangeSource {
         return condition.getAsBoolean();
     }
 
+    /** Makes all visible writes durable, so that the next moment has them. */
+    void sync();
+
     /** Makes waiting calls of {@link #await} look again soon. */
     void wake();
 

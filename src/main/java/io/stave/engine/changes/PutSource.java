@@ -49,6 +49,11 @@ record PutSource(ChangeSource whole) implements ChangeSource {
     }
 
     @Override
+    public void sync() {
+        whole.sync();
+    }
+
+    @Override
     public void wake() {
         whole.wake();
     }

@@ -68,6 +68,10 @@ final class ReadViewChanges implements ChangeSource {
         return condition.getAsBoolean() || await(() -> condition.getAsBoolean() ? this : null, MAX_LAG_NANOS) != null;
     }
 
+    /** Does nothing: a view has only durable writes. */
+    @Override
+    public void sync() {}
+
     /** Does nothing: {@link #await} polls. */
     @Override
     public void wake() {}

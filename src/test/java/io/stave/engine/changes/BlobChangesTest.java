@@ -146,7 +146,9 @@ class BlobChangesTest {
     /** Follows a blob that is a little smaller than its heap, and one that is larger. */
     static final class SmallHeap {
         public static void main(String[] args) throws IOException {
-            try (Stave store = Stave.open(Path.of(args[0]), Options.defaults().blobThreshold(1024));
+            try (Stave store = Stave.open(
+                            Path.of(args[0]),
+                            Options.defaults().blobThreshold(1024).blobChunkLength(64 << 10));
                     Changes.Cursor changes = store.changes(ALL).after(0)) {
                 for (int mebibytes : new int[] {29, 40}) {
                     try (BlobWriter writer = store.openWriter(("blob" + mebibytes).getBytes())) {

@@ -17,6 +17,7 @@ import java.net.http.HttpRequest;
 import java.net.http.HttpRequest.BodyPublishers;
 import java.net.http.HttpResponse;
 import java.net.http.HttpResponse.BodyHandlers;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Iterator;
@@ -238,6 +239,29 @@ class ChangeFeedTest {
         assertEquals(400, ask("after=nonsense").join().statusCode());
         assertEquals(400, ask("values=true&after=nonsense").join().statusCode());
         assertEquals(400, ask("wait=soon").join().statusCode());
+    }
+
+    @Test
+    void cursorFromAfterACopyOfTheDirectoryIsRefusedByThatCopy(@TempDir Path older) throws Exception {
+        put("base", "1");
+        String shared = changes("").getString("cursor");
+        server.close();
+        try (Stream<Path> files = Files.walk(directory)) {
+            for (Path file : files.skip(1).toList()) {
+                Files.copy(file, older.resolve(directory.relativize(file)));
+            }
+        }
+        start();
+        put("undone", "1");
+        String undone = changes("after=" + shared).getString("cursor");
+        server.close();
+        server = TestServer.in(older).durability(Durability.SYNC).start();
+        put("x", "1");
+        put("y", "1");
+        assertEquals(410, ask("after=" + undone).join().statusCode());
+        assertEquals(List.of("x", "y"), keys(changes("after=" + shared)));
+        String released = shared.substring(0, shared.indexOf('.'));
+        assertEquals(List.of("x", "y"), keys(changes("after=" + released)));
     }
 
     @Test
