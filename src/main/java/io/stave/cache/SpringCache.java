@@ -13,6 +13,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
+import org.springframework.cache.interceptor.SimpleKey;
 import org.springframework.cache.support.AbstractValueAdaptingCache;
 
 /**
@@ -54,8 +55,18 @@ final class SpringCache extends AbstractValueAdaptingCache {
 
     @Override
     protected @Nullable Object lookup(Object key) {
-        Hit hit = findAndCount(space.key(key));
+        Hit hit = findAndCount(cacheKey(key));
         return hit == null ? null : toStoreValue(hit.value());
+    }
+
+    /** Sets a wrapped array apart from the keys that Spring generates. */
+    private enum Marker {
+        ARRAY
+    }
+
+    /** Wraps an array of objects, so that it matches by content whatever its elements are. */
+    private CacheKey cacheKey(Object key) {
+        return space.key(key instanceof Object[] ? new SimpleKey(Marker.ARRAY, key) : key);
     }
 
     private @Nullable Hit findAndCount(CacheKey key) {
@@ -80,14 +91,14 @@ final class SpringCache extends AbstractValueAdaptingCache {
 
     @Override
     public void put(Object key, @Nullable Object value) {
-        CacheKey cacheKey = space.key(key);
+        CacheKey cacheKey = cacheKey(key);
         byte[] encoded = space.encode(value);
         boolean unused = space.locks.locked(cacheKey, () -> store(cacheKey, encoded, CacheSpace.ANY_GENERATION));
     }
 
     @Override
     public @Nullable ValueWrapper putIfAbsent(Object key, @Nullable Object value) {
-        CacheKey cacheKey = space.key(key);
+        CacheKey cacheKey = cacheKey(key);
         return space.locks.locked(cacheKey, () -> {
             Hit hit = find(cacheKey);
             if (hit != null) {
@@ -101,7 +112,7 @@ final class SpringCache extends AbstractValueAdaptingCache {
     @Override
     @SuppressWarnings("unchecked")
     public <T> @Nullable T get(Object key, Callable<T> loader) {
-        CacheKey cacheKey = space.key(key);
+        CacheKey cacheKey = cacheKey(key);
         Hit hit = findAndCount(cacheKey);
         if (hit != null) {
             return (T) hit.value();
@@ -143,7 +154,7 @@ final class SpringCache extends AbstractValueAdaptingCache {
     @Override
     @SuppressWarnings("unchecked")
     public <T> CompletableFuture<T> retrieve(Object key, Supplier<CompletableFuture<T>> loader) {
-        CacheKey cacheKey = space.key(key);
+        CacheKey cacheKey = cacheKey(key);
         Hit hit = findAndCount(cacheKey);
         if (hit != null) {
             return (CompletableFuture<T>) CompletableFuture.completedFuture(hit.value());
@@ -164,7 +175,7 @@ final class SpringCache extends AbstractValueAdaptingCache {
 
     @Override
     public boolean evictIfPresent(Object key) {
-        CacheKey cacheKey = space.key(key);
+        CacheKey cacheKey = cacheKey(key);
         return space.locks.locked(cacheKey, () -> {
             boolean existed = space.remove(cacheKey);
             loads.remove(cacheKey);

@@ -26,7 +26,8 @@ import org.springframework.cache.CacheManager;
  *
  * <p>A cache is created on first use, in the {@linkplain Stave#space key space} {@code cache/} plus its name. Only one
  * manager at a time may use a cache. Null is cached like any other value, and a value that does not fit on the disk is
- * not cached. The {@linkplain io.stave.cache package description} says which keys are supported.
+ * not cached. The {@linkplain io.stave.cache package description} says which keys are supported; an array that is the
+ * whole key matches by content.
  *
  * <p>With {@code @Cacheable(sync = true)} the first caller that misses a key runs the method on its own thread, and
  * concurrent callers share the result; if the method returns a future, none of them blocks. A result is not cached if
