@@ -86,6 +86,11 @@ public final class HttpException extends RuntimeException {
         return new HttpException(503, "BUSY", message).with("Retry-After", SOON);
     }
 
+    /** This server cannot serve the request now; a retry, or another node, may. */
+    public static HttpException unavailable(String message) {
+        return new HttpException(503, "UNAVAILABLE", message).with("Retry-After", SOON);
+    }
+
     /** Adds a header to the answer. */
     public HttpException with(String name, String value) {
         headers.put(name, value);

@@ -1,5 +1,6 @@
 package io.stave.server.http.grpc;
 
+import com.google.protobuf.CodedOutputStream;
 import com.google.protobuf.UnsafeByteOperations;
 import io.stave.server.common.Grant.Right;
 import io.stave.server.common.Shared;
@@ -7,17 +8,25 @@ import io.stave.server.grpc.v1.Change;
 import io.stave.server.grpc.v1.WatchRequest;
 import io.stave.server.grpc.v1.WatchResponse;
 import io.stave.server.http.exchange.Exchange;
+import io.stave.server.http.exchange.HttpException;
 import io.stave.server.http.exchange.MemoryQueue;
 import io.stave.server.http.routes.ChangeFeed;
 import io.stave.service.ChangedKeys;
 import io.stave.service.ChangedKeys.ChangedKey;
 import io.stave.service.ChangedKeys.Query;
 import io.stave.service.Value;
+import java.util.ArrayList;
+import java.util.Iterator;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
 
-/** Changes on their way to a client of gRPC, as they come and as fast as it reads them. */
+/** Streams changes to a gRPC client, as fast as it reads them. */
 final class GrpcWatch {
 
-    private static final int MOST = 1_000;
+    private static final int MAX_PAGE_CHANGES = 1_000;
+
+    /** The default receive limit of gRPC clients. */
+    private static final int MAX_MESSAGE_BYTES = 4 << 20;
 
     private final Shared shared;
     private final GrpcStore store;
@@ -40,7 +49,7 @@ final class GrpcWatch {
                 store.admit(call, Right.READ, request.getNamespace()),
                 request.getPrefix().toByteArray(),
                 request.getAfter().isEmpty() ? null : request.getAfter(),
-                MOST,
+                MAX_PAGE_CHANGES,
                 0));
     }
 
@@ -49,21 +58,55 @@ final class GrpcWatch {
     }
 
     private void send(Query query, ChangedKeys changed, long bytes) {
-        WatchResponse.Builder message =
-                WatchResponse.newBuilder().setCursor(changed.cursor()).setMore(changed.more());
-        changed.changes().forEach(change -> message.addChanges(message(change)));
-        call.write(message.build()).onComplete(sent -> {
-            if (sent.failed() || exchange.isGone()) {
-                exchange.end();
-                return;
-            }
+        write(split(changed, query.after()).iterator(), () -> {
             exchange.memory().give(bytes);
             if (shared.stopping().get()) {
-                call.end();
+                // OK would tell the client that the stream is complete, and it would not reconnect.
+                throw HttpException.unavailable("the server is stopping; watch again from the last cursor");
+            }
+            ask(ChangeFeed.next(query, changed));
+        });
+    }
+
+    /** Writes one message at a time, so that a slow client holds at most one serialized copy. */
+    private void write(Iterator<WatchResponse> messages, Runnable done) {
+        call.write(messages.next()).onComplete(sent -> {
+            if (sent.failed() || exchange.isGone()) {
+                exchange.end();
             } else {
-                exchange.attempt(() -> ask(ChangeFeed.next(query, changed)));
+                exchange.attempt(messages.hasNext() ? () -> write(messages, done) : done);
             }
         });
+    }
+
+    /**
+     * Splits a page into messages. Only the last one advances the cursor, so a client that resumes in between receives
+     * the page again.
+     *
+     * @param after the cursor before the page; null for the first page, which has no changes
+     */
+    private static List<WatchResponse> split(ChangedKeys page, @Nullable String after) {
+        String previous = after == null ? "" : after;
+        WatchResponse partial =
+                WatchResponse.newBuilder().setCursor(previous).setMore(true).build();
+        int overhead = partial.getSerializedSize()
+                + CodedOutputStream.computeStringSize(WatchResponse.CURSOR_FIELD_NUMBER, page.cursor());
+        List<WatchResponse> messages = new ArrayList<>();
+        WatchResponse.Builder message = partial.toBuilder();
+        int size = overhead;
+        for (ChangedKey key : page.changes()) {
+            Change change = message(key);
+            int added = CodedOutputStream.computeMessageSize(WatchResponse.CHANGES_FIELD_NUMBER, change);
+            if (size + added > MAX_MESSAGE_BYTES) {
+                messages.add(message.build());
+                message = partial.toBuilder();
+                size = overhead;
+            }
+            message.addChanges(change);
+            size += added;
+        }
+        messages.add(message.setCursor(page.cursor()).setMore(page.more()).build());
+        return messages;
     }
 
     private static Change message(ChangedKey change) {
