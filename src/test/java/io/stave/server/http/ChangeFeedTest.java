@@ -7,8 +7,10 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.stave.Durability;
 import io.stave.server.run.Server;
 import io.stave.server.run.TestServer;
+import io.stave.service.Namespace;
 import io.vertx.core.json.JsonObject;
 import java.io.IOException;
+import java.io.InputStream;
 import java.net.InetAddress;
 import java.net.Socket;
 import java.net.URI;
@@ -18,10 +20,12 @@ import java.net.http.HttpRequest.BodyPublishers;
 import java.net.http.HttpResponse;
 import java.net.http.HttpResponse.BodyHandlers;
 import java.nio.file.Files;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Iterator;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
@@ -120,6 +124,37 @@ class ChangeFeedTest {
                 ask("after=" + changes("").getString("cursor")).join();
         assertEquals(List.of(), keys(new JsonObject(idle.body())));
         assertEquals("0", idle.headers().firstValue("Stave-Lag").orElseThrow());
+    }
+
+    private HttpResponse<InputStream> openEvents() throws IOException, InterruptedException {
+        return CLIENT.send(
+                request("/api/v1/changes").header("Accept", "text/event-stream").build(), BodyHandlers.ofInputStream());
+    }
+
+    @Test
+    void eventsTurnOffProxyBuffering() throws Exception {
+        HttpResponse<InputStream> stream = openEvents();
+        stream.body().close();
+        assertEquals(List.of("no"), stream.headers().allValues("X-Accel-Buffering"));
+    }
+
+    @Test
+    void rateLimitedEventSourceIsToldToReconnect() throws Exception {
+        server.close();
+        server = TestServer.in(directory)
+                .requestsPerSecond(Map.of(Namespace.DEFAULT, 1L))
+                .start();
+        while (true) {
+            HttpResponse<InputStream> stream = openEvents();
+            try (InputStream body = stream.body()) {
+                assertEquals(200, stream.statusCode());
+                if (body.read() == ':') {
+                    String rest = new String(body.readAllBytes(), StandardCharsets.UTF_8);
+                    assertTrue(rest.matches(" TOO_MANY_REQUESTS: .*\nretry: 1000\n"), rest);
+                    return;
+                }
+            }
+        }
     }
 
     @Test

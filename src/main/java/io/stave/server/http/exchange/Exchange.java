@@ -391,6 +391,11 @@ public final class Exchange {
             refusal.accept(refused);
             return;
         }
+        if (!gone && !response.ended() && EventStream.isRetried(this, refused)) {
+            failed = refused.isFailure();
+            EventStream.endWithRetry(this, refused);
+            return;
+        }
         if (response.headWritten()) {
             // Too late to say it: only an answer that is cut off shows that something is missing.
             if (!response.ended()) {

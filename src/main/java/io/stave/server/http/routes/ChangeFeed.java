@@ -3,6 +3,7 @@ package io.stave.server.http.routes;
 import com.fasterxml.jackson.core.JsonGenerator;
 import io.stave.server.common.Shared;
 import io.stave.server.http.exchange.AnswerJson;
+import io.stave.server.http.exchange.EventStream;
 import io.stave.server.http.exchange.Exchange;
 import io.stave.server.http.exchange.HttpException;
 import io.stave.server.http.exchange.MemoryQueue;
@@ -14,7 +15,6 @@ import io.stave.service.Namespace;
 import io.stave.service.ServiceException;
 import io.stave.service.Value;
 import io.vertx.core.http.HttpHeaders;
-import io.vertx.core.http.HttpServerResponse;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
@@ -31,7 +31,6 @@ public final class ChangeFeed {
     /** An event comes at least so often, so that proxies do not take the connection for dead. */
     private static final Duration BETWEEN_EVENTS = Duration.ofSeconds(15);
 
-    private static final String EVENTS = "text/event-stream";
     private static final CharSequence LAST_EVENT = HttpHeaders.createOptimized("last-event-id");
 
     /** What the JSON of a change takes beside the key. */
@@ -54,8 +53,7 @@ public final class ChangeFeed {
     public void answer(Exchange exchange, Namespace namespace) {
         RequestTarget target = exchange.target();
         byte[] prefix = target.bytes("prefix");
-        String accept = exchange.header(HttpHeaders.ACCEPT);
-        boolean events = accept != null && accept.contains(EVENTS);
+        boolean events = EventStream.isRequested(exchange);
         String resumed = events ? exchange.header(LAST_EVENT) : null;
         boolean values = ManyKeys.isTrue(target, "values", false);
         Query query = new Query(
@@ -73,9 +71,7 @@ public final class ChangeFeed {
             return;
         }
         var unused = ask(exchange, query, values, (first, bytes) -> {
-            HttpServerResponse response = exchange.response();
-            response.putHeader(HttpHeaders.CONTENT_TYPE, EVENTS).setChunked(true);
-            exchange.count();
+            EventStream.begin(exchange);
             send(exchange, query, values, first, bytes);
         });
     }
