@@ -59,12 +59,12 @@ groups:
         annotations:
           summary: "The certificate of {{ $labels.instance }} is good for {{ $value | humanizeDuration }} more."
       - alert: StaveBackupLate
-        # Twice --backup-every, which is an hour if nothing else was said.
-        expr: stave_backup_age_seconds > 2 * 3600
+        # Twice the default of --backup-every. Only NaN differs from itself: the target has never responded.
+        expr: stave_backup_age_seconds > 2 * 3600 or stave_backup_age_seconds != stave_backup_age_seconds
         for: 10m
         labels: {severity: warning}
         annotations:
-          summary: "The newest backup of {{ $labels.instance }} is {{ $value | humanizeDuration }} old: the log says why."
+          summary: "{{ $labels.instance }} has no recent backup (age: {{ $value | humanizeDuration }}): the log says why."
 
   - name: stave-cluster
     rules:

@@ -219,13 +219,13 @@ public final class Schedule implements AutoCloseable {
     }
 
     /**
-     * {@return the age of the newest backup in seconds: infinite if there is none, not a number until the target has
-     * answered for the first time}
+     * {@return the age of the newest backup in seconds: infinite if none is known, so that a threshold alert fires, and
+     * NaN until the first attempt to list the target has succeeded or failed}
      */
     public double age() {
         Instant time = newest;
         if (time == null) {
-            return looked ? Double.POSITIVE_INFINITY : Double.NaN;
+            return looked || failures.get() > 0 ? Double.POSITIVE_INFINITY : Double.NaN;
         }
         return Duration.between(time, Instant.now()).toMillis() / 1e3;
     }

@@ -145,6 +145,19 @@ class ScheduleTest {
                 .anyMatch(thread -> thread.getName().equals("stave-backup")));
     }
 
+    @Test
+    @Timeout(60)
+    void ageIsInfiniteIfTheTargetNeverWorked() throws Exception {
+        Schedule.Plan plan = new Schedule.Plan(target(), HOUR, HOUR);
+        Files.writeString(directory.resolve("target"), "not a directory");
+        try (Schedule schedule = Schedule.start(plan, member("a", true))) {
+            while (schedule.failures() == 0) {
+                Thread.onSpinWait();
+            }
+            assertEquals(Double.POSITIVE_INFINITY, schedule.age());
+        }
+    }
+
     /** Its disk may have been taken away; another directory in its place would look well. */
     @Test
     @Timeout(600)

@@ -168,6 +168,9 @@ class MonitoringTest {
 
         StringBuilder tests = new StringBuilder(test("none", Map.of(), List.of()));
         TROUBLES.forEach((which, trouble) -> tests.append(test(which, trouble, List.of())));
+        for (String never : List.of("NaN", "Inf")) {
+            tests.append(test("StaveBackupLate", Map.of("stave_backup_age_seconds", never), List.of()));
+        }
         // Beside the alarms of a healthy server: each panel of the dashboard shows something.
         tests.append(test("none", Map.of(), queries));
         promtool(
@@ -199,8 +202,7 @@ class MonitoringTest {
             String changed = trouble.getOrDefault(name.replaceFirst("\\{.*", ""), value);
             String labels = "job=\"stave\",instance=\"one\"";
             String labelled = name.contains("{") ? name.replace("}", "," + labels + "}") : name + "{" + labels + "}";
-            text.append("      - {series: '" + labelled + "', values: '" + changed + (changed.contains("+") ? "" : "+0")
-                    + "x" + SAMPLES + "'}\n");
+            text.append("      - {series: '" + labelled + "', values: '" + samples(changed) + "'}\n");
         });
         text.append("    promql_expr_test:\n");
         text.append(expected(
@@ -213,6 +215,13 @@ class MonitoringTest {
             text.append(expected("clamp_max(count(" + filled + "), 1)", "{labels: '{}', value: 1}"));
         }
         return text.toString();
+    }
+
+    /** A series in promtool's notation, which cannot repeat NaN or Inf. */
+    private static String samples(String value) {
+        return value.matches("NaN|Inf")
+                ? (value + " ").repeat(SAMPLES).strip()
+                : value + (value.contains("+") ? "" : "+0") + "x" + SAMPLES;
     }
 
     private static String expected(String query, String samples) {
