@@ -57,8 +57,9 @@ spec:
             httpGet: {path: /livez, port: http, scheme: HTTPS}
             timeoutSeconds: 5
             failureThreshold: 6
+          # A pod with a low disk stays in the Service, so that clients can still read and delete keys.
           readinessProbe:
-            httpGet: {path: /readyz, port: http, scheme: HTTPS}
+            httpGet: {path: "/readyz?exclude=disk", port: http, scheme: HTTPS}
             periodSeconds: 5
             timeoutSeconds: 5
             failureThreshold: 2

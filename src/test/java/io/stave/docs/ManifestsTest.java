@@ -1,6 +1,7 @@
 package io.stave.docs;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertNotNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
@@ -12,6 +13,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.yaml.snakeyaml.Yaml;
@@ -50,6 +52,32 @@ class ManifestsTest {
         Matcher image = IMAGE.matcher(text(name));
         assertTrue(image.find(), "there is no image");
         assertEquals(Pages.version(), image.group(1));
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"server", "cluster"})
+    void podWithALowDiskStaysInItsService(String name) {
+        assertEquals("/readyz?exclude=disk", inPod(name, "/containers/0/readinessProbe/httpGet/path"));
+    }
+
+    @Test
+    void nodesOfAClusterNeverShareAMachine() {
+        String rule = "/affinity/podAntiAffinity/requiredDuringSchedulingIgnoredDuringExecution/0";
+        assertEquals("kubernetes.io/hostname", inPod("cluster", rule + "/topologyKey"));
+        assertEquals("stave", inPod("cluster", rule + "/labelSelector/matchLabels/app"));
+    }
+
+    /** A value in the pod specification of a manifest's StatefulSet, which is its last document. */
+    private static Object inPod(String name, String path) {
+        Object value = null;
+        for (Object document : new Yaml().loadAll(text(name))) {
+            value = document;
+        }
+        for (String step : ("spec/template/spec" + path).split("/")) {
+            value = value instanceof List<?> list ? list.get(Integer.parseInt(step)) : ((Map<?, ?>) value).get(step);
+            assertNotNull(value, step + " is missing");
+        }
+        return value;
     }
 
     private static String text(String name) {

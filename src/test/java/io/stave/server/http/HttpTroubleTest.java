@@ -11,7 +11,9 @@ import io.grpc.Status.Code;
 import io.grpc.StatusRuntimeException;
 import io.grpc.stub.StreamObserver;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
+import io.stave.DiskRoom;
 import io.stave.Durability;
+import io.stave.StoreHealth;
 import io.stave.replica.local.LocalStore;
 import io.stave.server.common.Access;
 import io.stave.server.common.Grant;
@@ -81,6 +83,7 @@ class HttpTroubleTest {
     private volatile Runnable executing = () -> {};
     private volatile Throwable failure;
     private volatile Throwable damage;
+    private volatile StoreHealth health;
     private LocalStore store;
     private Access access;
     private Vertx vertx;
@@ -132,6 +135,9 @@ class HttpTroubleTest {
     private KeyValueService failing() {
         return (KeyValueService) Proxy.newProxyInstance(
                 getClass().getClassLoader(), new Class<?>[] {KeyValueService.class}, (proxy, method, arguments) -> {
+                    if (health != null && method.getName().equals("health")) {
+                        return health;
+                    }
                     if (failure != null && method.getReturnType() == CompletableFuture.class) {
                         return CompletableFuture.failedFuture(failure);
                     }
@@ -272,6 +278,37 @@ class HttpTroubleTest {
         HttpResponse<String> unknown = putWith(Reason.OUTCOME_UNKNOWN);
         assertEquals(409, unknown.statusCode());
         assertTrue(unknown.headers().firstValue("Retry-After").isEmpty());
+    }
+
+    @Test
+    void unavailableServiceTellsOnlyAnEventSourceToReconnect() {
+        failure = new ServiceException(Reason.UNAVAILABLE, "no\nleader");
+        HttpResponse<String> events = send("GET", "/api/v1/changes", "", "Accept", "text/event-stream");
+        assertEquals(200, events.statusCode());
+        assertEquals(List.of("text/event-stream"), events.headers().allValues("Content-Type"));
+        assertEquals(": UNAVAILABLE: no leader\nretry: 1000\n", events.body());
+        assertEquals(503, send("GET", "/api/v1/changes", "").statusCode());
+        assertEquals(
+                503, send("GET", "/kv/a", "", "Accept", "text/event-stream").statusCode());
+        failure = new ServiceException(Reason.DAMAGED, "damaged");
+        assertEquals(
+                500,
+                send("GET", "/api/v1/changes", "", "Accept", "text/event-stream")
+                        .statusCode());
+    }
+
+    @Test
+    void readinessCanExcludeALowDiskButNothingElse() {
+        DiskRoom low = new DiskRoom(DiskRoom.Level.EXHAUSTED, 1, 0);
+        health = new StoreHealth(true, true, true, true, low, List.of("the disk is low"));
+        assertEquals(503, send("GET", "/readyz", "").statusCode());
+        assertEquals(200, send("GET", "/readyz?exclude=disk", "").statusCode());
+        assertEquals(400, send("GET", "/readyz?exclude=leader", "").statusCode());
+        stopping.set(true);
+        assertEquals(503, send("GET", "/readyz?exclude=disk", "").statusCode());
+        stopping.set(false);
+        health = new StoreHealth(true, true, false, true, low, List.of("no leader"));
+        assertEquals(503, send("GET", "/readyz?exclude=disk", "").statusCode());
     }
 
     @Test

@@ -183,6 +183,11 @@ class OpenApiTest {
             if (method.equals("head")) {
                 return; // its answer does not say why, and it is served as GET is
             }
+            if (path.equals("/readyz")) {
+                // Probes ignore unknown parameters, which monitors add to defeat caches.
+                assertEquals(Set.of("exclude"), parameters(operation, "query"));
+                return;
+            }
             String refusal = send(method.toUpperCase(Locale.ROOT), path.replace("{key}", "k") + "?tll=1", "x")
                     .body();
             Matcher known = Pattern.compile("there is no parameter 'tll' here, but ([a-z0-9, ]+)\"")

@@ -10,6 +10,7 @@ import io.stave.server.common.Grant;
 import io.stave.server.common.Shared;
 import io.stave.server.http.exchange.AnswerJson;
 import io.stave.server.http.exchange.Exchange;
+import io.stave.server.http.exchange.HttpException;
 import io.stave.service.KeyValueService.Consistency;
 import io.stave.service.MemberState;
 import io.stave.service.Namespace;
@@ -54,9 +55,24 @@ public final class Reports {
         elsewhere(exchange, shared::reasonsToWait, next);
     }
 
-    /** Says whether requests should be sent here, and if not, why. */
+    /** A server with a low disk still serves reads and deletes, and deletes are how clients free space. */
+    private List<String> reasonsExceptLowDisk() {
+        StoreHealth health = shared.service().health();
+        boolean serves = !shared.stopping().get()
+                && !shared.access().isJoining()
+                && health.recovered()
+                && health.writable()
+                && health.lastForceSucceeded();
+        return serves ? List.of() : shared.reasonsToWait();
+    }
+
+    /** Reports whether requests should be sent here, and if not, why. {@code exclude=disk} ignores a low disk. */
     public void ready(Exchange exchange) {
-        reasonsToWait(exchange, reasons -> {
+        String excluded = exchange.target().text("exclude");
+        if (excluded != null && !excluded.equals("disk")) {
+            throw HttpException.invalid("'exclude' must be 'disk'");
+        }
+        elsewhere(exchange, excluded == null ? shared::reasonsToWait : this::reasonsExceptLowDisk, reasons -> {
             if (reasons.isEmpty()) {
                 if (shared.service().isDivided()) {
                     elsewhere(exchange, this::underReplicated, note -> sendReady(exchange, note));
