@@ -72,6 +72,12 @@ public final class FollowCommand implements Callable<Integer> {
     private @Nullable Path authorities;
 
     @Option(
+            names = "--recopy",
+            description = "Copy all keys again and delete those that the server lacks, even if it is another server"
+                    + " or has gone back to older data. Without this, follow stops in those cases.")
+    private boolean recopy;
+
+    @Option(
             names = {"-h", "--help"},
             usageHelp = true,
             description = "Show this help.")
@@ -94,7 +100,7 @@ public final class FollowCommand implements Callable<Integer> {
         Runtime.getRuntime().addShutdownHook(hook);
         boolean runs = false;
         try (Follower follower =
-                Follower.start(source, System.getenv("STAVE_TOKEN"), authorities, data.resolve("store"))) {
+                Follower.start(source, System.getenv("STAVE_TOKEN"), authorities, data.resolve("store"), recopy)) {
             runs = true;
             print(follower, pause);
         } finally {

@@ -25,6 +25,9 @@ import java.util.zip.CRC32C;
  */
 public final class Position {
 
+    /** Precedes the resume token in a single server's cursors. Safe in a URL, and not a character of Base64. */
+    public static final char TOKEN_SEPARATOR = '.';
+
     private static final byte SIMPLE = 1;
     private static final byte RANGES = 2;
     private static final int HEADER_LENGTH = 1 + Long.BYTES;
@@ -165,7 +168,23 @@ public final class Position {
      * @throws IllegalArgumentException if it is something else
      */
     public static Position decode(String text, long id) {
-        ByteBuffer bytes = ByteBuffer.wrap(Base64.getUrlDecoder().decode(text));
+        Position position = parse(text);
+        if (position.id != id) {
+            throw new ChangesLostException(
+                    position.versions[0], "the cursor is of other data, or of a time before that was restored");
+        }
+        return position;
+    }
+
+    /**
+     * Reads the position in a cursor of any data. Ignores a resume token, so that a server's cursors stay valid when it
+     * becomes a cluster.
+     *
+     * @throws IllegalArgumentException if the text is not a cursor
+     */
+    public static Position parse(String text) {
+        int token = text.indexOf(TOKEN_SEPARATOR);
+        ByteBuffer bytes = ByteBuffer.wrap(Base64.getUrlDecoder().decode(token < 0 ? text : text.substring(0, token)));
         int end = bytes.limit() - Integer.BYTES;
         if (end < 0 || bytes.getInt(end) != checksum(bytes.array())) {
             throw noCursor(text);
@@ -181,10 +200,6 @@ public final class Position {
             }
         } catch (BufferUnderflowException e) {
             throw noCursor(text);
-        }
-        if (position.id != id) {
-            throw new ChangesLostException(
-                    position.versions[0], "the cursor is of other data, or of a time before that was restored");
         }
         return position;
     }

@@ -37,6 +37,7 @@ public final class Follower implements AutoCloseable {
     private static final int LONGEST_PAUSE_MILLIS = 5_000;
 
     private final SourceServer source;
+    private final SourceCheck check;
     private final KeyValueService copy;
     private final Map<Namespace, NamespaceCopy> namespaces = new ConcurrentHashMap<>();
     private final CountDownLatch ended = new CountDownLatch(1);
@@ -62,8 +63,9 @@ public final class Follower implements AutoCloseable {
             long copied,
             @Nullable String trouble) {}
 
-    Follower(SourceServer source, KeyValueService copy) {
+    Follower(SourceServer source, KeyValueService copy, boolean recopy) {
         this.source = source;
+        this.check = new SourceCheck(source);
         this.copy = copy;
         if (copy.get(MARKER, Consistency.QUORUM).join() == null) {
             if (!copy.namespaces().join().isEmpty()) {
@@ -73,7 +75,14 @@ public final class Follower implements AutoCloseable {
             var unused = copy.execute(Transaction.of(new Put(MARKER, new byte[0])), Consistency.QUORUM)
                     .join();
         }
-        copy.namespaces().join().forEach(this::follow); // the source may have lost all keys of one
+        for (Namespace namespace : copy.namespaces().join()) { // the source may have lost all keys of one
+            if (recopy) {
+                add(namespace).recopy();
+            } else {
+                add(namespace).resume();
+            }
+        }
+        namespaces.forEach(this::run);
         start(this::look);
     }
 
@@ -84,8 +93,10 @@ public final class Follower implements AutoCloseable {
      * @param token the one to send if there is none in the address; null for none
      * @param authorities a file with certificates to trust; null for those of Java
      * @param store the directory of the copy's store
+     * @param recopy whether to copy all keys again, even from another source or another history of it
      */
-    public static Follower start(String address, @Nullable String token, @Nullable Path authorities, Path store)
+    public static Follower start(
+            String address, @Nullable String token, @Nullable Path authorities, Path store, boolean recopy)
             throws IOException {
         Address place = Address.of(address, "http", PORT, "http://127.0.0.1:7379");
         ServerClient client = new ServerClient(
@@ -94,7 +105,7 @@ public final class Follower implements AutoCloseable {
                 Trust.with(authorities));
         LocalStore copy = LocalStore.open(store, Durability.SYNC, Map.of());
         try {
-            return new Follower(new SourceServer(client), copy);
+            return new Follower(new SourceServer(client), copy, recopy);
         } catch (RuntimeException e) {
             copy.close();
             throw e;
@@ -120,6 +131,7 @@ public final class Follower implements AutoCloseable {
                 trouble = null;
                 pause = SHORTEST_PAUSE_MILLIS;
             } catch (IOException | ServiceException e) {
+                check.connectionLost();
                 trouble = e instanceof IOException io ? ServerClient.reason(io) : e.getMessage();
                 boolean unused = await(pause);
                 pause = Math.min(2 * pause, LONGEST_PAUSE_MILLIS);
@@ -141,10 +153,21 @@ public final class Follower implements AutoCloseable {
 
     private void follow(Namespace namespace) {
         if (!namespaces.containsKey(namespace)) {
-            NamespaceCopy one = new NamespaceCopy(source, copy, namespace, NamespaceCopy.USUAL);
-            namespaces.put(namespace, one);
-            start(() -> repeat(() -> one.step(WAIT_MILLIS)));
+            run(namespace, add(namespace));
         }
+    }
+
+    private NamespaceCopy add(Namespace namespace) {
+        NamespaceCopy one = new NamespaceCopy(source, check, copy, namespace, NamespaceCopy.USUAL);
+        namespaces.put(namespace, one);
+        return one;
+    }
+
+    private void run(Namespace namespace, NamespaceCopy one) {
+        start(() -> repeat(() -> {
+            check.verifyOnce(namespace); // this namespace's own cursor may be older than the fork of two histories
+            one.step(WAIT_MILLIS);
+        }));
     }
 
     private boolean await(long millis) {

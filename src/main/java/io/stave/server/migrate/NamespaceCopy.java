@@ -98,6 +98,7 @@ final class NamespaceCopy {
     }
 
     private final SourceServer source;
+    private final SourceCheck check;
     private final KeyValueService copy;
     private final Namespace namespace;
     private final Manner manner;
@@ -126,12 +127,19 @@ final class NamespaceCopy {
     /** When something was written last, in milliseconds since 1970. */
     private long written;
 
+    /** Whether the last response came from a node that may lack acknowledged changes. */
+    private boolean lagging;
+
+    /** Whether the user has asked for a new copy, whatever the source holds, and it has not begun yet. */
+    private boolean forced;
+
     private volatile long complete;
     private volatile boolean isComplete;
     private final AtomicLong copied = new AtomicLong();
 
-    NamespaceCopy(SourceServer source, KeyValueService copy, Namespace namespace, Manner manner) {
+    NamespaceCopy(SourceServer source, SourceCheck check, KeyValueService copy, Namespace namespace, Manner manner) {
         this.source = source;
+        this.check = check;
         this.copy = copy;
         this.namespace = namespace;
         this.manner = manner;
@@ -143,6 +151,20 @@ final class NamespaceCopy {
             cursor = known.changes;
             complete = known.complete;
         }
+    }
+
+    /** Requires the source to continue the history that is stored. Call before the first step of any namespace. */
+    void resume() {
+        if (place != null) {
+            check.remember(cursor);
+        }
+    }
+
+    /** Lists all keys again, from whichever source answers. Call instead of {@link #resume}. */
+    void recopy() {
+        place = null;
+        complete = 0;
+        forced = true;
     }
 
     /** {@return when it had all that the source had, in milliseconds since 1970; 0 for never} */
@@ -166,6 +188,7 @@ final class NamespaceCopy {
      * @param waitMillis for how long the source may wait until something changes
      * @throws IOException if the source does not answer; calling this again goes on where it was
      * @throws ServiceException if the copy cannot be written now; likewise
+     * @throws CommandException if the source is not the one that the copy was made from
      */
     void step(long waitMillis) throws IOException {
         Place from = place;
@@ -175,6 +198,7 @@ final class NamespaceCopy {
             // Without a wait the answer has all that there is, and comes at once.
             boolean isLate = System.currentTimeMillis() - aheadSince >= manner.patienceMillis;
             long most = ahead.isEmpty() ? isComplete ? waitMillis : 0 : isLate ? 0 : SHORT_WAIT_MILLIS;
+            most = lagging ? Math.max(most, SHORT_WAIT_MILLIS) : most;
             follow(from, Math.min(waitMillis, most));
         }
     }
@@ -187,9 +211,11 @@ final class NamespaceCopy {
         }
         String changes = from == null ? String.valueOf(page.changes()) : from.changes;
         byte[] last = from == null ? null : from.last;
-        if (from == null && page.entries().isEmpty()) {
+        check.verify(namespace); // a page does not say which server it is from
+        if (from == null && page.entries().isEmpty() && !forced) {
             requireSource();
         }
+        check.remember(changes);
         Set<Key> there = new HashSet<>();
         for (Entry entry : page.entries()) {
             Key key = Key.of(namespace, entry.key());
@@ -202,6 +228,7 @@ final class NamespaceCopy {
         }
         write(new Place(complete, changes, page.cursor(), page.cursor() == null ? null : last));
         cursor = changes;
+        forced = false;
         if (page.cursor() == null) { // it may have a part of a batch that comes as a change a moment later
             ahead.put(record, Long.MAX_VALUE);
             aheadSince = System.currentTimeMillis();
@@ -218,16 +245,16 @@ final class NamespaceCopy {
         return count;
     }
 
-    /** Whoever has the wrong server, or an empty one in the place of a lost one, is not to lose the copy too. */
-    private void requireSource() throws IOException {
-        boolean isEmpty = join(copy.list(namespace, new byte[0], null, 1, false, Consistency.QUORUM))
+    private boolean isEmpty() {
+        return join(copy.list(namespace, new byte[0], null, 1, false, Consistency.QUORUM))
                 .items()
                 .isEmpty();
-        if (!isEmpty && source.namespaces().isEmpty()) {
-            throw new CommandException(
-                    ExitCode.FAILED,
-                    "the server has no keys at all, and may be the wrong one: nothing of the copy is deleted;"
-                            + " to copy it all the same, name an empty directory");
+    }
+
+    /** A server that has lost all its keys must not empty the copy too. */
+    private void requireSource() throws IOException {
+        if (!isEmpty() && source.namespaces().isEmpty()) {
+            throw new CommandException(ExitCode.FAILED, "the server has no keys at all" + SourceCheck.OVERRIDE);
         }
     }
 
@@ -256,6 +283,9 @@ final class NamespaceCopy {
         long asked = System.currentTimeMillis();
         Page page = source.changes(namespace, cursor, manner.page, waitMillis);
         if (page == null) {
+            if (!isEmpty()) {
+                check.verify(namespace, cursor);
+            }
             place = null; // changes are lost, and all keys are to be listed again
             isComplete = false;
             forget();
@@ -280,12 +310,20 @@ final class NamespaceCopy {
             }
         }
         cursor = String.valueOf(page.cursor());
+        check.remember(cursor);
+        lagging = page.lagging();
         long now = System.currentTimeMillis();
         boolean isWhole = !page.more() && ahead.isEmpty();
         boolean isLate = !page.more() && !ahead.isEmpty() && asked - aheadSince >= manner.patienceMillis;
         // An answer without changes is as old as the wait was long, at the most.
         long reached = page.entries().isEmpty() ? Math.min(now, asked + waitMillis) : asked;
-        if (isWhole || isLate) {
+        if (lagging && (isWhole || isLate)) {
+            // Keep the changes of the shards that do answer, but the copy is no more recent than it was.
+            if (gatheredBytes > 0) {
+                write(new Place(complete, cursor, null, null));
+            }
+            ahead.clear();
+        } else if (isWhole || isLate) {
             if (gatheredBytes > 0 || from.complete == 0 || now - written >= NOTED_MILLIS) {
                 write(new Place(reached, cursor, null, null));
             }

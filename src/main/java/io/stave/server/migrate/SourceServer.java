@@ -59,12 +59,14 @@ final class SourceServer {
      * @param cursor where to go on; null behind the last key
      * @param changes where the changes begin that are not in a list
      * @param more whether there are other changes already
+     * @param lagging whether the node may lack changes that the cluster has acknowledged
      */
     record Page(
             List<Entry> entries,
             @Nullable String cursor,
             @Nullable String changes,
-            boolean more) {}
+            boolean more,
+            boolean lagging) {}
 
     /** {@return the namespaces that have keys, as far as the token allows to read them} */
     List<Namespace> namespaces() throws IOException {
@@ -87,7 +89,7 @@ final class SourceServer {
                 + (cursor == null ? "&changes=true" : "&cursor=" + cursor)));
     }
 
-    /** {@return what has changed behind a cursor, as soon as there is something; null if the cursor is too old} */
+    /** {@return what has changed behind a cursor, as soon as there is something; null if the cursor is rejected} */
     @Nullable
     Page changes(Namespace namespace, String after, int limit, long waitMillis) throws IOException {
         HttpURLConnection connection = send("/api/v1/changes?values=true&limit=" + limit + "&namespace=" + namespace
@@ -97,6 +99,23 @@ final class SourceServer {
             return null;
         }
         return page(answer(connection));
+    }
+
+    /** {@return whether the server can continue from a cursor} */
+    boolean accepts(Namespace namespace, String cursor) throws IOException {
+        HttpURLConnection connection = send("/api/v1/changes?limit=1&namespace=" + namespace + "&after=" + cursor);
+        if (connection.getResponseCode() == HttpURLConnection.HTTP_GONE) {
+            read(connection.getErrorStream());
+            return false;
+        }
+        byte[] unused = answer(connection);
+        return true;
+    }
+
+    /** {@return a cursor for the present} */
+    String currentCursor(Namespace namespace) throws IOException {
+        return String.valueOf(
+                page(answer("/api/v1/changes?namespace=" + namespace)).cursor());
     }
 
     /** {@return a value of up to 1 MiB; null if there is none by now, or a longer one} */
@@ -216,6 +235,7 @@ final class SourceServer {
         String cursor = null;
         String changes = null;
         boolean more = false;
+        boolean lagging = false;
         try (JsonParser json = Json.FACTORY.createParser(answer)) {
             JsonToken unused = json.nextToken();
             while (json.nextToken() == JsonToken.FIELD_NAME) {
@@ -228,13 +248,14 @@ final class SourceServer {
                     switch (name) {
                         case "cursor" -> cursor = json.getText();
                         case "changes" -> changes = json.getText();
+                        case "lag_millis" -> lagging = json.getLongValue() > 0;
                         case "more" -> more = json.getBooleanValue();
                         default -> json.skipChildren();
                     }
                 }
             }
         }
-        return new Page(entries, cursor, changes, more);
+        return new Page(entries, cursor, changes, more, lagging);
     }
 
     /** Reads an object that has begun, to its end. */

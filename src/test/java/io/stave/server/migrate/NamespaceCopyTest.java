@@ -8,15 +8,20 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.stave.Durability;
+import io.stave.Options;
+import io.stave.Stave;
 import io.stave.cli.common.CommandException;
+import io.stave.replica.feed.Position;
 import io.stave.replica.local.LocalStore;
 import io.stave.server.migrate.NamespaceCopy.Manner;
 import io.stave.server.run.Server;
 import io.stave.server.run.TestServer;
+import io.stave.service.Command.Put;
 import io.stave.service.Key;
 import io.stave.service.KeyValueService.Consistency;
 import io.stave.service.KeyValueService.Item;
 import io.stave.service.Namespace;
+import io.stave.service.Transaction;
 import io.stave.service.Value;
 import java.io.BufferedReader;
 import java.io.ByteArrayOutputStream;
@@ -32,7 +37,9 @@ import java.net.http.HttpRequest;
 import java.net.http.HttpRequest.BodyPublishers;
 import java.net.http.HttpResponse;
 import java.net.http.HttpResponse.BodyHandlers;
+import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
@@ -41,6 +48,8 @@ import java.util.Queue;
 import java.util.Random;
 import java.util.TreeMap;
 import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -99,7 +108,13 @@ class NamespaceCopyTest {
     }
 
     private NamespaceCopy copy(int port, int limit) throws IOException {
-        return new NamespaceCopy(at(port), store, Namespace.DEFAULT, new Manner(limit, 0));
+        return copy(port, new Manner(limit, 0));
+    }
+
+    private NamespaceCopy copy(int port, Manner manner) throws IOException {
+        NamespaceCopy copy = new NamespaceCopy(at(port), new SourceCheck(at(port)), store, Namespace.DEFAULT, manner);
+        copy.resume();
+        return copy;
     }
 
     private static void complete(NamespaceCopy copy) throws IOException {
@@ -227,41 +242,154 @@ class NamespaceCopyTest {
         assertEquals(5, all().size());
     }
 
+    private void assertRefused(NamespaceCopy copy, String cause) {
+        Map<String, String> before = all();
+        String message =
+                assertThrows(CommandException.class, () -> complete(copy)).getMessage();
+        assertTrue(message.contains(cause) && message.contains("--recopy"), message);
+        assertEquals(before, all());
+    }
+
+    private NamespaceCopy recopy(int port) throws IOException {
+        NamespaceCopy copy =
+                new NamespaceCopy(at(port), new SourceCheck(at(port)), store, Namespace.DEFAULT, new Manner(2, 0));
+        copy.recopy();
+        return copy;
+    }
+
     @Test
-    void listsAgainAndDeletesWhatIsGoneIfChangesAreLost() throws Exception {
+    void anotherServerIsCopiedOnlyOnRequest() throws Exception {
         for (String key : List.of("a", "b", "d", "e", "g")) {
             put(key, "1");
         }
-        complete(copy(server.httpPort(), 2));
         try (Server other = TestServer.in(directory.resolve("other")).start()) {
+            copy(server.httpPort(), 2).step(0);
+            assertRefused(copy(other.httpPort(), 2), "not the server"); // in the middle of a listing
+            complete(copy(server.httpPort(), 2));
+            assertRefused(copy(other.httpPort(), 2), "not the server");
             for (String key : List.of("b", "c", "e", "f")) {
                 put(other, key, new byte[] {'2'});
             }
-            NamespaceCopy copy = copy(other.httpPort(), 2); // its cursors are of other data
-            copy.step(0);
-            assertFalse(copy.isComplete());
-            complete(copy);
+            assertRefused(copy(other.httpPort(), 2), "not the server");
+            complete(recopy(other.httpPort()));
+            complete(copy(other.httpPort(), 2));
             assertEquals(Map.of("b", "2", "c", "2", "e", "2", "f", "2"), all());
         }
     }
 
     @Test
-    void serverWithoutKeysDoesNotEmptyTheCopy() throws Exception {
-        put("a", "1");
-        complete(copy(server.httpPort(), 2));
+    void newNamespaceOfAnotherServerIsNotCopied() throws Exception {
         try (Server other = TestServer.in(directory.resolve("other")).start()) {
-            NamespaceCopy copy = copy(other.httpPort(), 2);
-            copy.step(0);
-            assertThrows(CommandException.class, () -> copy.step(0));
-            assertEquals(Map.of("a", "1"), all());
+            put(other, "a", new byte[] {'2'});
+            SourceServer source = at(other.httpPort());
+            SourceCheck check = new SourceCheck(source);
+            check.remember(at(server.httpPort()).currentCursor(Namespace.of("second")));
+            assertRefused(
+                    new NamespaceCopy(source, check, store, Namespace.DEFAULT, NamespaceCopy.USUAL), "not the server");
         }
+    }
+
+    @Test
+    void olderStateOfTheServerIsRefusedEvenAfterItHasCaughtUp() throws Exception {
+        put("base", "1");
+        server.close();
+        Path source = directory.resolve("source");
+        try (Stream<Path> files = Files.walk(source)) {
+            for (Path file : files.toList()) {
+                Files.copy(file, directory.resolve("older").resolve(source.relativize(file)));
+            }
+        }
+        server = TestServer.in(source).start();
+        put("undone", "1");
+        complete(copy(server.httpPort(), 10));
+        server.close();
+        server = TestServer.in(directory.resolve("older")).start();
+        for (int i = 0; i < 5; i++) {
+            put("later", "1");
+        }
+        assertRefused(copy(server.httpPort(), 10), "another history");
+        complete(recopy(server.httpPort()));
+        assertEquals(Map.of("base", "1", "later", "1"), all());
+    }
+
+    private void storeCursor(String cursor) {
+        Put record = new Put(Key.ofServers("copied/default"), ("1 " + cursor).getBytes(UTF_8));
+        var unused = store.execute(Transaction.of(record), Consistency.QUORUM).join();
+    }
+
+    @Test
+    void cursorOfRelease03IsResumedAndOneFromBeforeARecoveryIsRecopied() throws Exception {
+        put("a", "1");
+        complete(copy(server.httpPort(), 10));
+        Position reached = Position.parse(at(server.httpPort()).currentCursor(Namespace.DEFAULT));
+        storeCursor(reached.encode());
+        put("b", "1");
+        NamespaceCopy resumed = copy(server.httpPort(), 10);
+        complete(resumed);
+        assertEquals(1, resumed.copied());
+
+        assertEquals(200, send(server, "DELETE", "/kv/a", new byte[0]).statusCode());
+        storeCursor(Position.of(reached.id(), Long.MAX_VALUE / 2).encode());
+        assertRefused(copy(server.httpPort(), 10), "another history");
+        storeCursor(Position.of(reached.id() + 1, 1).encode()); // the nodes that a recovery left behind
+        assertRefused(copy(server.httpPort(), 10), "not the server");
+        storeCursor(Position.of(reached.id() - 1, 1).encode());
+        complete(copy(server.httpPort(), 10));
+        assertEquals(Map.of("b", "1"), all());
+    }
+
+    @Test
+    void cursorThatIsOnlyTooOldIsRecopied() throws Exception {
+        put("a", "1");
+        complete(copy(server.httpPort(), 10));
+        String current = at(server.httpPort()).currentCursor(Namespace.DEFAULT);
+        server.close();
+        try (Stave source =
+                Stave.open(directory.resolve("source/store"), Options.defaults().keepChanges(Duration.ZERO))) {
+            source.delete(Key.of(Namespace.DEFAULT, new byte[] {'a'}).stored());
+            source.merge();
+        }
+        server = TestServer.in(directory.resolve("source")).start();
+        put("b", "1");
+        assertFalse(at(server.httpPort()).accepts(Namespace.DEFAULT, current));
+        complete(copy(server.httpPort(), 10));
+        assertEquals(Map.of("b", "1"), all());
+    }
+
+    @Test
+    void responseOfALaggingNodeIsCopiedButNotComplete() throws Exception {
+        Queue<Said> answers = new ConcurrentLinkedQueue<>(List.of(
+                new Said(
+                        "changes", "{'changes':[{'key':'a','version':5,'value':'MQ=='}],'cursor':'c1','lag_millis':9}"),
+                new Said("after=c1", "{'changes':[],'cursor':'c2','lag_millis':0}")));
+        storeCursor(cursors("c0"));
+        try (ServerSocket script = script(answers, new ArrayList<>())) {
+            NamespaceCopy copy = copy(script.getLocalPort(), 10);
+            copy.step(0);
+            assertEquals(Map.of("a", "1"), all());
+            assertFalse(copy.isComplete());
+            assertEquals(1, copy.complete());
+            copy.step(0);
+            assertTrue(copy.isComplete());
+        }
+    }
+
+    /** Replaces c0, c1 and so on with cursors. */
+    private static String cursors(String text) {
+        return Pattern.compile("\\bc(\\d)\\b").matcher(text).replaceAll(found -> Position.of(
+                        1, Long.parseLong(found.group(1)))
+                .encode());
     }
 
     /** Answers in order, each for a path that has a part; an answer may end too early. */
     private record Said(String path, int status, byte[] body, int sent) {
 
         Said(String path, String json) {
-            this(path, 200, json.replace('\'', '"').getBytes(UTF_8), json.length());
+            this(
+                    cursors(path),
+                    200,
+                    cursors(json).replace('\'', '"').getBytes(UTF_8),
+                    cursors(json).length());
         }
     }
 
@@ -313,8 +441,7 @@ class NamespaceCopyTest {
                                 + "'2020-01-01T00:00:00Z'}],'cursor':'c4','more':false}")));
         complete(copy(server.httpPort(), 10));
         try (ServerSocket script = script(answers, new ArrayList<>())) {
-            NamespaceCopy copy =
-                    new NamespaceCopy(at(script.getLocalPort()), store, Namespace.DEFAULT, new Manner(10, 60_000));
+            NamespaceCopy copy = copy(script.getLocalPort(), new Manner(10, 60_000));
             for (int i = 0; i < 2; i++) {
                 copy.step(0);
                 assertEquals(Map.of(), all());
