@@ -45,7 +45,8 @@ final class CleanerMapper implements Mapper {
 
     @Override
     public Mapping map(FileChannel channel, MapMode mode, long position, long length) throws IOException {
-        return new CleanerMapping(channel.map(mode, position, length));
+        Mapping mapping = new CleanerMapping(channel.map(mode, position, length));
+        return WindowsFiles.IS_WINDOWS ? new CopyingMapping(mapping) : mapping;
     }
 
     private void free(ByteBuffer memory) {

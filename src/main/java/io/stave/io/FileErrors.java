@@ -47,6 +47,7 @@ public final class FileErrors {
      */
     static IOException named(Path file, IOException failure) {
         if (failure instanceof NoSpaceException
+                || failure instanceof FileInUseException
                 || failure instanceof ClosedByInterruptException
                 || String.valueOf(failure.getMessage()).startsWith(file + ": ")) {
             return failure;

@@ -8,7 +8,7 @@ import java.nio.channels.FileChannel.MapMode;
 interface Mapper {
 
     /** The best way this Java has. */
-    Mapper BEST = choose();
+    Mapper BEST = WindowsFiles.IS_WINDOWS ? new UninterruptibleMapper(choose()) : choose();
 
     /**
      * Maps a part of a file. Read-only mappings are of the length the caller has checked; private ones may be longer

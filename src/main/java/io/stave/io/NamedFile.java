@@ -39,6 +39,21 @@ final class NamedFile {
         return directory.use(name, file -> FileChannel.open(file, options));
     }
 
+    /** Whether the file system identifies files independently of their names. Java on Windows does not. */
+    boolean hasKey() {
+        return key != null;
+    }
+
+    /** Opens whichever file has the name now. */
+    PositionalChannel openCurrent() throws IOException {
+        return directory.use(name, file -> PositionalChannel.open(path(), file, StandardOpenOption.READ));
+    }
+
+    /** The failure to report if the name now belongs to another file. */
+    NoSuchFileException replaced() {
+        return new NoSuchFileException(path().toString(), null, "another file has got this name since it was opened");
+    }
+
     /** Whether the file still has its name, as far as the file system can tell files apart. */
     boolean known() throws IOException {
         return key != null && key.equals(directory.fileKey(name));
@@ -87,8 +102,7 @@ final class NamedFile {
                 : Set.of(StandardOpenOption.READ, StandardOpenOption.WRITE);
         try (FileChannel fresh = open(options)) {
             if (key != null && !known()) {
-                throw new NoSuchFileException(
-                        path().toString(), null, "another file has got this name since it was opened");
+                throw replaced();
             }
             return Mapper.BEST.map(fresh, mode, position, length);
         } catch (ClosedByInterruptException e) {

@@ -1,5 +1,6 @@
 package io.stave.io;
 
+import java.io.File;
 import java.io.FileOutputStream;
 import java.io.IOException;
 import java.io.OutputStream;
@@ -73,6 +74,9 @@ public final class NoSpaceException extends FileSystemException {
     }
 
     private static @Nullable String textOfWritingTo(String full) {
+        if (WindowsFiles.IS_WINDOWS || !new File(full).exists()) {
+            return null; // opening it would create a regular file
+        }
         try (OutputStream out = new FileOutputStream(full)) {
             try {
                 out.write(0);
@@ -80,7 +84,7 @@ public final class NoSpaceException extends FileSystemException {
                 return e.getMessage();
             }
         } catch (IOException | SecurityException e) {
-            return null; // no such file on this system, or no handle for it now
+            return null; // not permitted, or out of file handles
         }
         return null;
     }

@@ -10,6 +10,7 @@ import java.util.List;
 import java.util.Set;
 import java.util.concurrent.AbstractExecutorService;
 import java.util.concurrent.ExecutionException;
+import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 
@@ -46,7 +47,9 @@ final class PositionalChannel implements Closeable {
     /** Opens a file that is reached by another path than the one by which it is named in messages. */
     static PositionalChannel open(Path path, Path reached, OpenOption... options) throws IOException {
         try {
-            return new PositionalChannel(path, AsynchronousFileChannel.open(reached, Set.of(options), CALLER_RUNS));
+            // On Windows an executor gets a completion port and a thread per file; null selects the JDK's shared port.
+            ExecutorService executor = WindowsFiles.IS_WINDOWS ? null : CALLER_RUNS;
+            return new PositionalChannel(path, AsynchronousFileChannel.open(reached, Set.of(options), executor));
         } catch (IOException e) {
             throw FileErrors.named(path, e);
         }
@@ -97,16 +100,26 @@ final class PositionalChannel implements Closeable {
         return end;
     }
 
-    private int await(Future<Integer> done) throws IOException {
+    /** Waits uninterruptibly. Only Windows completes I/O in another thread; elsewhere the future is already done. */
+    private int await(Future<Integer> result) throws IOException {
+        boolean interrupted = false;
         try {
-            return done.get(); // done already, so this neither waits nor looks at the interrupt flag
+            while (true) {
+                try {
+                    return result.get();
+                } catch (InterruptedException e) {
+                    interrupted = true;
+                }
+            }
         } catch (ExecutionException e) {
             if (e.getCause() instanceof IOException failure) {
                 throw FileErrors.named(path, failure);
             }
             throw new IOException(path + ": " + e.getCause(), e.getCause());
-        } catch (InterruptedException e) {
-            throw new AssertionError("a finished future waited", e);
+        } finally {
+            if (interrupted) {
+                Thread.currentThread().interrupt();
+            }
         }
     }
 

@@ -8,6 +8,7 @@ import java.nio.channels.OverlappingFileLockException;
 import java.nio.file.FileAlreadyExistsException;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
+import java.nio.file.OpenOption;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.nio.file.attribute.BasicFileAttributes;
@@ -185,7 +186,11 @@ final class ProcessLock implements Closeable {
             KEPT.remove(key);
             return kept.channel();
         }
-        return AsynchronousFileChannel.open(file, options, null);
+        Set<OpenOption> all = new HashSet<>(options);
+        if (WindowsFiles.IS_WINDOWS) {
+            WindowsFiles.denyDelete().ifPresent(all::add); // without file keys a replaced lock file would go unnoticed
+        }
+        return AsynchronousFileChannel.open(file, all, null);
     }
 
     /** What identifies a file whatever its path; null if there is no such file, or no such thing on this system. */

@@ -1,7 +1,6 @@
 package io.stave.io;
 
 import java.io.Closeable;
-import java.io.File;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.AccessDeniedException;
@@ -29,8 +28,8 @@ import org.jspecify.annotations.Nullable;
 /** A directory of the real file system. */
 public final class RealDirectory implements StoreDirectory {
 
-    /** Windows neither lets a directory be opened nor needs it to be forced. */
-    private static final boolean NAMES_CAN_BE_FORCED = File.separatorChar == '/';
+    /** Java cannot open a directory on Windows; {@link WindowsFiles#rename} fsyncs the renamed file instead. */
+    private static final boolean NAMES_CAN_BE_FORCED = !WindowsFiles.IS_WINDOWS;
 
     private static final boolean IS_ROOT = "root".equals(System.getProperty("user.name"));
 
@@ -40,6 +39,9 @@ public final class RealDirectory implements StoreDirectory {
     private final Path path;
     private final HeldDirectory held;
     private final MemoryFile memory;
+
+    /** Null on other systems. */
+    private final @Nullable WindowsFiles windows;
 
     /** Of the directory itself, to force it; null on Windows. */
     private final @Nullable PositionalChannel names;
@@ -53,6 +55,7 @@ public final class RealDirectory implements StoreDirectory {
         this.path = path;
         this.held = held;
         this.names = names;
+        this.windows = WindowsFiles.IS_WINDOWS ? new WindowsFiles(path) : null;
         this.memory = new MemoryFile(path);
     }
 
@@ -187,6 +190,9 @@ public final class RealDirectory implements StoreDirectory {
             } catch (DirectoryIteratorException e) {
                 throw Objects.requireNonNull(e.getCause());
             }
+            if (windows != null) {
+                found.removeIf(WindowsFiles::isHidden);
+            }
             Collections.sort(found);
             return found;
         });
@@ -229,11 +235,11 @@ public final class RealDirectory implements StoreDirectory {
     @Override
     public boolean link(StoreDirectory source, String name) throws IOException {
         return change(name, target -> {
-            if (!(source instanceof RealDirectory)) {
+            if (!(source instanceof RealDirectory real)) {
                 return false;
             }
             try {
-                return ((RealDirectory) source).read(name, existing -> {
+                return real.read(name, existing -> {
                     Files.createLink(target, existing);
                     return true;
                 });
@@ -254,6 +260,10 @@ public final class RealDirectory implements StoreDirectory {
 
     @Override
     public boolean shares(StoreDirectory other, String name) throws IOException {
+        if (windows != null && other instanceof RealDirectory real) {
+            // Files have no key there, but the JDK can compare two of them.
+            return exists(name) && real.exists(name) && Files.isSameFile(path.resolve(name), real.path.resolve(name));
+        }
         Object key = fileKey(name);
         return key != null && other instanceof RealDirectory real && key.equals(real.fileKey(name));
     }
@@ -273,7 +283,11 @@ public final class RealDirectory implements StoreDirectory {
                 throw new IOException(
                         path.resolve(name) + ": is " + present + " bytes long, cannot be truncated to " + length);
             }
-            channel.truncate(length);
+            try {
+                channel.truncate(length);
+            } catch (IOException e) {
+                throw windows != null && channel.length() == present ? WindowsFiles.inUse(path.resolve(name), e) : e;
+            }
             channel.force(false);
         }
     }
@@ -281,18 +295,17 @@ public final class RealDirectory implements StoreDirectory {
     @Override
     public void rename(String from, String to) throws IOException {
         checkName(to);
-        change(
-                from,
-                source -> Files.move(
-                        source,
-                        source.resolveSibling(to),
-                        StandardCopyOption.ATOMIC_MOVE,
-                        StandardCopyOption.REPLACE_EXISTING));
+        change(from, source -> {
+            Path target = source.resolveSibling(to);
+            return windows != null
+                    ? WindowsFiles.rename(source, target)
+                    : Files.move(source, target, StandardCopyOption.ATOMIC_MOVE, StandardCopyOption.REPLACE_EXISTING);
+        });
     }
 
     @Override
     public boolean delete(String name) throws IOException {
-        return change(name, Files::deleteIfExists);
+        return change(name, file -> windows != null ? windows.delete(file) : Files.deleteIfExists(file));
     }
 
     @Override
@@ -333,14 +346,25 @@ public final class RealDirectory implements StoreDirectory {
 
     @Override
     public void force(String name) throws IOException {
-        try (PositionalChannel file =
-                read(name, reached -> PositionalChannel.open(path.resolve(name), reached, StandardOpenOption.READ))) {
+        try (PositionalChannel file = openToForce(name)) {
             file.force(false);
         } catch (ForceFailedException e) {
             if (!Files.getFileStore(path).isReadOnly()) {
                 throw e;
             }
             // Some file systems that cannot be written know no force; there is nothing to be forced either.
+        }
+    }
+
+    /** On Windows the JDK silently skips the fsync of a file that is open for reading only. */
+    private PositionalChannel openToForce(String name) throws IOException {
+        OpenOption access = windows != null ? StandardOpenOption.WRITE : StandardOpenOption.READ;
+        try {
+            return read(name, reached -> PositionalChannel.open(path.resolve(name), reached, access));
+        } catch (FileSystemException e) {
+            throw windows == null || e instanceof NoSuchFileException
+                    ? e
+                    : new ForceFailedException(path.resolve(name).toString(), e);
         }
     }
 
@@ -384,6 +408,9 @@ public final class RealDirectory implements StoreDirectory {
     @Override
     public void close() throws IOException {
         closed = true;
+        if (windows != null) {
+            windows.deletePending();
+        }
         try (held) {
             if (names != null) {
                 names.close();

@@ -58,7 +58,35 @@ final class RealReadableFile implements ReadableFile {
         if (position + length > present) {
             throw new EOFException(file.path() + ": is " + present + " bytes long, cannot map " + (position + length));
         }
-        return file.map(MapMode.READ_ONLY, position, length);
+        Mapping mapping = file.map(MapMode.READ_ONLY, position, length);
+        try {
+            if (!file.hasKey()) {
+                checkNotReplaced();
+            }
+            return mapping;
+        } catch (IOException | RuntimeException | Error e) {
+            mapping.release();
+            throw e;
+        }
+    }
+
+    /**
+     * A mapping is made by name. Without file keys, the header tells whether the name still belongs to this file: it
+     * holds the store's id and the file's id or generation. Creation times would not do, as NTFS passes them on to the
+     * next file of the same name.
+     */
+    private void checkNotReplaced() throws IOException {
+        try (PositionalChannel current = file.openCurrent()) {
+            if (!header(current).equals(header(channel))) {
+                throw file.replaced();
+            }
+        }
+    }
+
+    private static ByteBuffer header(PositionalChannel source) throws IOException {
+        ByteBuffer header = ByteBuffer.allocate(FileHeader.LENGTH);
+        source.read(header, 0);
+        return header.flip();
     }
 
     /**

@@ -120,6 +120,7 @@ public interface StoreDirectory extends Closeable {
      * @param name a plain file name
      * @param length the new length in bytes, at most the present one
      * @throws java.nio.file.NoSuchFileException if there is no such file
+     * @throws FileInUseException on Windows, if the file is mapped; it was neither shrunk nor fsynced
      * @throws ForceFailedException if the file was shrunk and cannot be forced
      * @throws IOException if the file is shorter already or cannot be shrunk
      */
@@ -132,6 +133,7 @@ public interface StoreDirectory extends Closeable {
      * @param from the present name
      * @param to the new name
      * @throws java.nio.file.NoSuchFileException if there is no file of the present name
+     * @throws FileInUseException on Windows, if either file is in use; nothing was renamed
      * @throws IOException if the file cannot be renamed
      */
     void rename(String from, String to) throws IOException;
@@ -178,7 +180,7 @@ public interface StoreDirectory extends Closeable {
 
     /**
      * Forces a file that others have written, and that nobody is writing now. Changes nothing in it, so a right to read
-     * it will do.
+     * it will do, except on Windows.
      *
      * @param name a plain file name
      * @throws java.nio.file.NoSuchFileException if there is no such file

@@ -3,6 +3,7 @@ package io.stave.manifest;
 import io.stave.CorruptionException;
 import io.stave.FormatVersionException;
 import io.stave.io.FileHeader;
+import io.stave.io.FileInUseException;
 import io.stave.io.ForceFailedException;
 import io.stave.io.NoSpaceException;
 import io.stave.io.ReadableFile;
@@ -118,11 +119,11 @@ public final class ManifestFile {
         }
     }
 
-    /** If a rename fails, it may have happened all the same, unless there was no space. */
+    /** A failed rename may still have taken effect, unless the disk was full or the file was in use. */
     private static void rename(StoreDirectory directory) throws IOException {
         try {
-            directory.rename(TEMPORARY_NAME, NAME);
-        } catch (NoSpaceException e) {
+            FileInUseException.retry(() -> directory.rename(TEMPORARY_NAME, NAME));
+        } catch (NoSpaceException | FileInUseException e) {
             throw e;
         } catch (IOException e) {
             throw new ForceFailedException(NAME, e);

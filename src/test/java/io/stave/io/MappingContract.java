@@ -119,6 +119,9 @@ abstract class MappingContract {
         StoreDirectoryContract.create(directory, "a", "right".getBytes(UTF_8));
         StoreDirectoryContract.create(directory, "b", "wrong".getBytes(UTF_8));
         try (ReadableFile file = directory.open("a")) {
+            if (WindowsFiles.IS_WINDOWS) {
+                directory.delete("a"); // an open file cannot be replaced in one step
+            }
             directory.rename("b", "a");
             assertThrows(NoSuchFileException.class, () -> file.map(5));
             directory.delete("a");

@@ -47,6 +47,8 @@ public final class SimulatedDirectory implements StoreDirectory {
     private long keptForRoot;
     private long capacity = 1L << 40;
     private boolean links = true;
+    private boolean windows;
+    private long refusals;
 
     /** An empty directory. */
     public SimulatedDirectory() {
@@ -89,6 +91,7 @@ public final class SimulatedDirectory implements StoreDirectory {
     public synchronized SimulatedDirectory afterCrash(CrashState state) {
         SimulatedDirectory after = new SimulatedDirectory(disk.after(state));
         after.capacity = capacity;
+        after.windows = windows;
         return after;
     }
 
@@ -163,6 +166,20 @@ public final class SimulatedDirectory implements StoreDirectory {
     /** Shares no file with another directory from now on, as if it lay on another file system. */
     public synchronized void refuseLinks() {
         links = false;
+    }
+
+    /**
+     * Applies Windows' rules as {@link RealDirectory} exposes them: an open or mapped file cannot be replaced, and a
+     * mapped file cannot be truncated to any length.
+     */
+    public synchronized SimulatedDirectory windowsRules() {
+        windows = true;
+        return this;
+    }
+
+    /** The number of operations that Windows' rules have refused. */
+    public synchronized long refusals() {
+        return refusals;
     }
 
     /** What programs see now: the content of a file. */
@@ -286,6 +303,7 @@ public final class SimulatedDirectory implements StoreDirectory {
         if (length > present) {
             throw new IOException(name + ": is " + present + " bytes long, cannot be truncated to " + length);
         }
+        refuseOnWindows(length < present && !node.mappings.isEmpty(), name);
         for (SimulatedMapping mapping : node.mappings) {
             if (mapping.length() > length) {
                 throw new IllegalStateException("truncating " + name + " to " + length + " under a " + mapping);
@@ -301,6 +319,8 @@ public final class SimulatedDirectory implements StoreDirectory {
         CallGate.checkName(from);
         CallGate.checkName(to);
         Fault late = gate.change(nextIndex(), Fault.Call.RENAME, from);
+        SimulatedDisk.Node replaced = disk.find(to);
+        refuseOnWindows(replaced != null && (replaced.handles > 0 || !replaced.mappings.isEmpty()), to);
         disk.apply(Operation.ofName(nextIndex(), Operation.Kind.RENAME, node(from).number, from, to));
         CallGate.fail(late, from);
     }
@@ -484,6 +504,13 @@ public final class SimulatedDirectory implements StoreDirectory {
             throw new NoSuchFileException(name);
         }
         return node;
+    }
+
+    private void refuseOnWindows(boolean inUse, String name) throws FileInUseException {
+        if (windows && inUse) {
+            refusals++;
+            throw new FileInUseException(PATH.resolve(name).toString(), "sharing violation");
+        }
     }
 
     private int nextIndex() {

@@ -8,6 +8,7 @@ import io.stave.engine.recovery.SealedFiles;
 import io.stave.hint.BadHintException;
 import io.stave.hint.HintFile;
 import io.stave.hint.HintReader;
+import io.stave.io.FileInUseException;
 import io.stave.io.ReadableFile;
 import io.stave.io.StoreDirectory;
 import io.stave.io.WritableFile;
@@ -107,7 +108,7 @@ final class FileCopier {
         String temporary = name + TEMPORARY;
         boolean unused = target.delete(temporary);
         copy(name, temporary, most);
-        target.rename(temporary, name);
+        FileInUseException.retry(() -> target.rename(temporary, name));
     }
 
     private void copy(String name, String copy, long most) throws IOException {

@@ -13,6 +13,7 @@ import io.stave.engine.segments.ObsoleteFiles;
 import io.stave.engine.segments.SegmentTally;
 import io.stave.engine.segments.StoreFiles;
 import io.stave.hint.HintFile;
+import io.stave.io.FileInUseException;
 import io.stave.io.NoSpaceException;
 import io.stave.io.ReadableFile;
 import io.stave.io.StoreDirectory;
@@ -151,7 +152,7 @@ public final class Recovery {
         progress.begin(Phase.ACT, 0);
         for (ListedSegment segment : plan.segments()) {
             if (plan.unsealed().contains(segment.id())) {
-                directory.truncate(SegmentNames.segment(segment.id()), segment.length());
+                cut(SegmentNames.segment(segment.id()), segment.length());
             }
         }
         Manifest next = manifest.withSegments(plan.segments())
@@ -163,6 +164,18 @@ public final class Recovery {
         }
         plan.orphans().stream().filter(this::delete).forEach(orphansDeleted::add);
         return next;
+    }
+
+    /**
+     * Truncates and fsyncs a segment. Windows refuses to truncate a file that a reader has mapped. The tail then stays
+     * until a later open; it is never read, because the MANIFEST records the length of a sealed segment.
+     */
+    private void cut(String name, long length) throws IOException {
+        try {
+            directory.truncate(name, length);
+        } catch (FileInUseException e) {
+            directory.force(name);
+        }
     }
 
     private void install(Manifest manifest) throws IOException {
@@ -204,7 +217,7 @@ public final class Recovery {
             }
             if (slack) {
                 // Cuts off the zeros that the writer has written ahead.
-                directory.truncate(name, listed.length());
+                cut(name, listed.length());
             }
             try (ReadableFile file = directory.open(name)) {
                 Segment segment = Segment.sealed(

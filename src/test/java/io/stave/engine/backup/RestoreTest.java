@@ -24,6 +24,8 @@ import java.util.Map;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.DisabledOnOs;
+import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -79,6 +81,7 @@ class RestoreTest {
     }
 
     @Test
+    @DisabledOnOs(value = OS.WINDOWS, disabledReason = "needs Unix file attributes")
     void filesAreSharedWithTheCheckpointAndNotWithWhatIsRestored() throws IOException {
         Map<String, String> content = storeWithCheckpoint();
         Stave.restore(checkpoint, restored);
@@ -92,6 +95,7 @@ class RestoreTest {
     }
 
     @Test
+    @DisabledOnOs(value = OS.WINDOWS, disabledReason = "a link to a mapped file cannot be replaced")
     void copiedCheckpointSharesNoFileEvenWithAnEarlierOneThatDid() throws IOException {
         Map<String, String> content = storeWithCheckpoint();
         try (Stave store = Stave.open(storePath, OPTIONS)) {

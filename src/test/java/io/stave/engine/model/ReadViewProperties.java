@@ -50,16 +50,21 @@ class ReadViewProperties {
 
     @Property(shrinking = ShrinkingMode.OFF)
     void readersShowOneMomentOfTheHistoryAfterTheOther(@ForAll long seed) throws IOException {
-        live(seed, false);
+        live(seed, false, new SimulatedDirectory());
     }
 
     @Property(shrinking = ShrinkingMode.OFF)
     void soTheyDoWithManyUnsealedSegments(@ForAll long seed) throws IOException {
-        live(seed, true);
+        live(seed, true, new SimulatedDirectory());
     }
 
-    private static void live(long seed, boolean sealsLate) throws IOException {
-        Life life = new Life(seed, sealsLate);
+    @Property(shrinking = ShrinkingMode.OFF)
+    void readersStayConsistentUnderWindowsRules(@ForAll long seed, @ForAll boolean sealsLate) throws IOException {
+        live(seed, sealsLate, new SimulatedDirectory().windowsRules());
+    }
+
+    private static void live(long seed, boolean sealsLate, SimulatedDirectory disk) throws IOException {
+        Life life = new Life(seed, sealsLate, disk);
         for (int i = 0; i < STEPS; i++) {
             life.step();
         }
@@ -72,7 +77,7 @@ class ReadViewProperties {
     private static final class Life {
         private final Random random;
         private final boolean sealsLate;
-        private final SimulatedDirectory disk = new SimulatedDirectory();
+        private final SimulatedDirectory disk;
         private final List<Written> history = new ArrayList<>();
         private final List<Shown> readers = new ArrayList<>();
         private SimulatedProcess process;
@@ -84,7 +89,8 @@ class ReadViewProperties {
         private long synced;
         private int number;
 
-        Life(long seed, boolean sealsLate) {
+        Life(long seed, boolean sealsLate, SimulatedDirectory disk) {
+            this.disk = disk;
             this.random = new Random(seed);
             this.sealsLate = sealsLate;
             openWriter();

@@ -40,6 +40,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.DisabledOnOs;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -330,6 +331,7 @@ class ReadOnlyStoreTest {
     }
 
     @Test
+    @DisabledOnOs(value = org.junit.jupiter.api.condition.OS.WINDOWS, disabledReason = "deletes mapped files")
     void directoryThatVanishesIsAnExceptionAndNoLoss() throws IOException {
         put("a", "1");
         writer.close();
@@ -342,6 +344,7 @@ class ReadOnlyStoreTest {
     }
 
     @Test
+    @DisabledOnOs(value = org.junit.jupiter.api.condition.OS.WINDOWS, disabledReason = "deletes mapped files")
     void anotherStoreInTheSamePlaceIsNoticed() throws IOException {
         put("a", "1");
         writer.close();
