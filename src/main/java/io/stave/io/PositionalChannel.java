@@ -24,12 +24,6 @@ import java.util.concurrent.TimeUnit;
  */
 final class PositionalChannel implements Closeable {
 
-    /**
-     * The most bytes of a heap buffer passed to one call. The JDK copies heap bytes into a direct buffer that it keeps
-     * for each thread, and direct buffers are capped; 64 KiB a call is as fast as 1 MiB.
-     */
-    private static final int HEAP_STEP = 64 * 1024;
-
     private static final CallerRuns CALLER_RUNS = new CallerRuns();
 
     private final Path path;
@@ -63,7 +57,7 @@ final class PositionalChannel implements Closeable {
             int end = step(source, block ? source.remaining() : PageCache.next(at, source.remaining()));
             int written;
             try {
-                written = await(channel.write(source, at));
+                written = writeOnce(source, at);
             } finally {
                 source.limit(end);
             }
@@ -81,7 +75,7 @@ final class PositionalChannel implements Closeable {
             int end = step(target, target.remaining());
             int read;
             try {
-                read = await(channel.read(target, position + total));
+                read = readOnce(target, position + total);
             } finally {
                 target.limit(end);
             }
@@ -93,10 +87,42 @@ final class PositionalChannel implements Closeable {
         return total;
     }
 
+    /** One system call. Heap bytes go through the shared pool, or the JDK would cache a buffer for each thread. */
+    private int writeOnce(ByteBuffer source, long position) throws IOException {
+        if (source.isDirect()) {
+            return await(channel.write(source, position));
+        }
+        ByteBuffer copy = TransferBuffers.SHARED.acquire();
+        try {
+            int length = Math.min(source.remaining(), copy.capacity());
+            copy.put(0, source, source.position(), length).limit(length);
+            int written = await(channel.write(copy, position));
+            source.position(source.position() + written);
+            return written;
+        } finally {
+            TransferBuffers.SHARED.release(copy);
+        }
+    }
+
+    /** One system call, as {@link #writeOnce}; returns -1 at the end of the file. */
+    private int readOnce(ByteBuffer target, long position) throws IOException {
+        if (target.isDirect()) {
+            return await(channel.read(target, position));
+        }
+        ByteBuffer copy = TransferBuffers.SHARED.acquire();
+        try {
+            int read = await(channel.read(copy.limit(Math.min(target.remaining(), copy.capacity())), position));
+            target.put(copy.flip());
+            return read;
+        } finally {
+            TransferBuffers.SHARED.release(copy);
+        }
+    }
+
     /** Takes the limit down to what one call is to move, or may; returns the limit to restore. */
     private static int step(ByteBuffer buffer, int wanted) {
         int end = buffer.limit();
-        buffer.limit(buffer.position() + (buffer.isDirect() ? wanted : Math.min(wanted, HEAP_STEP)));
+        buffer.limit(buffer.position() + wanted);
         return end;
     }
 

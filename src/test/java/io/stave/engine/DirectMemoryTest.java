@@ -25,6 +25,8 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -49,6 +51,11 @@ class DirectMemoryTest {
     @Test
     void manyIdleStoresFitIntoASmallJvm() throws Exception {
         run(ManyStores.class, "-Xmx32m");
+    }
+
+    @Test
+    void idleThreadsKeepNoDirectMemory() throws Exception {
+        run(ManyThreads.class, "-Xmx64m");
     }
 
     private void run(Class<?> program, String... flags) throws Exception {
@@ -144,6 +151,25 @@ class DirectMemoryTest {
             try (BlobReader value = store.openReader(key(-1));
                     FileChannel channel = FileChannel.open(target, CREATE, WRITE)) {
                 assertEquals(length, value.transferTo(0, length, channel));
+            }
+        }
+    }
+
+    static final class ManyThreads {
+
+        private static final int THREADS = 100;
+
+        private ManyThreads() {}
+
+        public static void main(String[] arguments) throws Exception {
+            ExecutorService threads = Executors.newFixedThreadPool(THREADS);
+            try (Stave store = Stave.open(Path.of(arguments[0], "store"), OPTIONS)) {
+                // Each task starts another thread, which then stays alive.
+                for (int i = 0; i < THREADS; i++) {
+                    threads.submit(() -> store.put(key(0), new byte[150_000])).get();
+                }
+            } finally {
+                threads.shutdown();
             }
         }
     }
