@@ -1,6 +1,6 @@
 package io.stave.server;
 
-import io.stave.cluster.wire.AddressCache;
+import io.stave.cluster.AddressCache;
 import io.stave.server.migrate.RedisImportCommand;
 import java.util.LinkedHashMap;
 import java.util.Map;

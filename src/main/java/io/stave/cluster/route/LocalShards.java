@@ -9,6 +9,7 @@ import io.stave.cluster.group.Member;
 import io.stave.cluster.group.NodeContext;
 import io.stave.cluster.group.RaftLog;
 import io.stave.cluster.group.ReplicaMachine;
+import io.stave.cluster.node.ShardDirectories;
 import io.stave.cluster.wire.Control;
 import io.stave.cluster.wire.Fields;
 import io.stave.cluster.wire.Network;

@@ -62,10 +62,6 @@ import org.jspecify.annotations.Nullable;
  */
 public final class Network implements AutoCloseable {
 
-    static {
-        AddressCache.shorten();
-    }
-
     private static final Logger LOG = System.getLogger("io.stave");
 
     private static final int IO_THREADS = 2;

@@ -1,4 +1,4 @@
-package io.stave.cluster.route;
+package io.stave.cluster.node;
 
 import com.alipay.sofa.jraft.entity.PeerId;
 import io.stave.cluster.machine.Directories;
@@ -18,7 +18,7 @@ import java.util.Map;
  * <p>What is given up leaves an empty directory behind. Such a replica must not be made again from its parent's data:
  * it would have forgotten what it agreed to, and could elect a leader with others that have missed as much.
  */
-final class ShardDirectories {
+public final class ShardDirectories {
 
     private static final Logger LOG = System.getLogger("io.stave");
 
@@ -34,12 +34,12 @@ final class ShardDirectories {
      *
      * @param root the directory of this node's part of the cluster
      */
-    ShardDirectories(Path root) {
+    public ShardDirectories(Path root) {
         this.root = root;
         this.all = root.resolve("shards");
     }
 
-    Path of(int number) {
+    public Path of(int number) {
         return all.resolve(Integer.toString(number));
     }
 
@@ -48,7 +48,7 @@ final class ShardDirectories {
     }
 
     /** The names of the replicas that are here. Deletes what a crash has left. */
-    Map<Integer, PeerId> find() {
+    public Map<Integer, PeerId> find() {
         Map<Integer, PeerId> names = new HashMap<>();
         if (Files.exists(all)) {
             try (DirectoryStream<Path> found = Files.newDirectoryStream(all)) {
@@ -82,12 +82,12 @@ final class ShardDirectories {
     }
 
     /** Whether there has never been a replica of a shard here. */
-    boolean isUnknown(int number) {
+    public boolean isUnknown(int number) {
         return !Files.exists(of(number)) && !Files.exists(givenUp(number));
     }
 
     /** Makes a directory for a replica, which counts from {@link #end} on. */
-    Path begin(int number, PeerId name) throws IOException {
+    public Path begin(int number, PeerId name) throws IOException {
         Path next = all.resolve(number + NEW);
         Directories.delete(next);
         Path made = Files.createDirectories(next);
@@ -96,7 +96,7 @@ final class ShardDirectories {
         return made;
     }
 
-    void end(int number, Path next) throws IOException {
+    public void end(int number, Path next) throws IOException {
         Directories.force(next);
         Path made = Files.move(next, of(number));
         Directories.force(made);
@@ -105,7 +105,7 @@ final class ShardDirectories {
     }
 
     /** Deletes a replica, if it is there. */
-    void giveUp(int number) throws IOException {
+    public void giveUp(int number) throws IOException {
         if (Files.exists(of(number))) {
             Path gone = givenUp(number);
             Directories.delete(gone);

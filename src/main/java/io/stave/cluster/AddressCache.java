@@ -1,4 +1,4 @@
-package io.stave.cluster.wire;
+package io.stave.cluster;
 
 import java.security.Security;
 

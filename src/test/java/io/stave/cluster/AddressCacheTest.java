@@ -1,4 +1,4 @@
-package io.stave.cluster.wire;
+package io.stave.cluster;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
@@ -31,13 +31,13 @@ class AddressCacheTest {
         assertEquals("77 1", policy("-Dsun.net.inetaddr.ttl=77"));
     }
 
-    /** Prints the policy that the JVM applies in a process with a {@link Network}. */
+    /** Prints the policy that the JVM applies. */
     static final class Policy {
 
         private Policy() {}
 
         public static void main(String[] arguments) throws Exception {
-            Class.forName(Network.class.getName());
+            AddressCache.shorten();
             InetAddress unused = InetAddress.getByName("localhost");
             Class<?> policy = Class.forName("sun.net.InetAddressCachePolicy");
             System.out.println(policy.getMethod("get").invoke(null) + " "
