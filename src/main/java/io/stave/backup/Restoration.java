@@ -156,7 +156,8 @@ public final class Restoration {
                 Path directory = PrivateDirectory.create(next.resolve(shard.directory()));
                 deleteBut(directory, paths(next, files));
                 bring(repository, files, next, steps);
-                ShardUnion.add(directory, next.resolve(STORE), added -> steps.within(Math.min(added, bytes)));
+                ShardUnion.add(
+                        directory, shard.isHome(), next.resolve(STORE), added -> steps.within(Math.min(added, bytes)));
                 steps.add(bytes);
                 done.add(shard.directory());
                 note(done, next);

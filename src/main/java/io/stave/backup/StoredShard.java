@@ -11,6 +11,11 @@ package io.stave.backup;
  */
 public record StoredShard(int number, int from, int to, String node, long version) {
 
+    /** Whether this is the cluster's first shard, which stores the records that belong to no slot. */
+    boolean isHome() {
+        return number == 1;
+    }
+
     /** What the paths of its files begin with. */
     String directory() {
         return "shards/" + number + "/";

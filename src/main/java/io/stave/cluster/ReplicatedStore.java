@@ -460,7 +460,7 @@ public final class ReplicatedStore implements KeyValueService {
             // Later on the others are no better, and somebody has to take requests.
             hasStarted = problem == null;
         }
-        if (problem == null && health.ready()) {
+        if (problem == null && health.writable()) { // also with a low disk, which a probe may ignore
             problem = home.trouble();
         }
         if (problem == null) {

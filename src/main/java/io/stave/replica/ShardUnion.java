@@ -16,6 +16,7 @@ import java.nio.file.Path;
 import java.time.Instant;
 import java.time.InstantSource;
 import java.util.Map;
+import java.util.Set;
 import java.util.function.LongConsumer;
 
 /**
@@ -30,16 +31,20 @@ public final class ShardUnion {
     /** Up to which version of the store the expiries are to be changed, while that is being done. */
     private static final Key BEGUN = Key.ofServers("times");
 
+    /** Service records that clients set and that apply to all shards. The others describe the old cluster. */
+    private static final Set<Key> SETTINGS = Set.of(Key.ofServers("scripts"), Key.ofServers("notify-keyspace-events"));
+
     private ShardUnion() {}
 
     /**
      * Adds a shard. Where that was cut short, it can be done again.
      *
      * @param shard the store of a replica, which nobody else uses
+     * @param home whether it is the shard that stores service records; another may have stale copies from a split
      * @param into the store with all shards, which is made if there is none
      * @param progress is told from time to time how many bytes of keys and values were added by then
      */
-    public static void add(Path shard, Path into, LongConsumer progress) {
+    public static void add(Path shard, boolean home, Path into, LongConsumer progress) {
         Options options = options();
         try (Stave from = Stave.open(shard, options);
                 Snapshot data = from.snapshot();
@@ -53,7 +58,10 @@ public final class ShardUnion {
                     Entry entry = entries.next();
                     Key owner = LongValues.owner(entry, data);
                     Value value = value(entry);
-                    if (!owner.isOfService() && state.slots().has(owner) && !value.hasExpired(state.time())) {
+                    boolean owned = owner.isOfService()
+                            ? home && SETTINGS.contains(owner)
+                            : state.slots().has(owner);
+                    if (owned && !value.hasExpired(state.time())) {
                         var unused = round.put(Key.ofStored(entry.key()), value.ahead(state.behind()));
                     }
                     if (round.bytes() >= BATCH_BYTES) {

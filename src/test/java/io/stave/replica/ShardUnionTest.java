@@ -1,5 +1,6 @@
 package io.stave.replica;
 
+import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNotNull;
 import static org.junit.jupiter.api.Assertions.assertNull;
@@ -60,12 +61,30 @@ class ShardUnionTest {
 
     private Path united(Path shard) {
         Path all = directory.resolve("all");
-        ShardUnion.add(shard, all, added -> {});
+        ShardUnion.add(shard, true, all, added -> {});
         return all;
     }
 
     private static Put put(long expiry) {
         return new Put(KEY, new byte[1], null, expiry, Condition.NONE, false);
+    }
+
+    @Test
+    void scriptsAndKeyspaceEventsComeFromTheHomeShardOnly() {
+        Key scripts = Key.ofServers("scripts");
+        Key events = Key.ofServers("notify-keyspace-events");
+        Key removed = Key.ofServers("removed/a");
+        Path shard = replica(
+                HOUR, new Put(scripts, new byte[] {1}), new Put(events, new byte[] {2}), new Put(removed, new byte[1]));
+        Path all = directory.resolve("all");
+
+        ShardUnion.add(shard, false, all, added -> {});
+        assertNull(get(all, scripts));
+
+        ShardUnion.add(shard, true, all, added -> {});
+        assertArrayEquals(new byte[] {1}, get(all, scripts).bytes());
+        assertArrayEquals(new byte[] {2}, get(all, events).bytes());
+        assertNull(get(all, removed));
     }
 
     /** The clocks of the nodes were ahead. */
@@ -85,7 +104,7 @@ class ShardUnionTest {
         try (Replica replica = new Replica(newer, unused -> new CompletableFuture<>(), Runnable::run)) {
             replica.skipTo(1);
         }
-        ShardUnion.add(newer, all, added -> {});
+        ShardUnion.add(newer, false, all, added -> {});
         try (Replica replica = new Replica(all, unused -> new CompletableFuture<>(), Runnable::run)) {
             assertEquals(3, replica.applied());
         }

@@ -51,10 +51,14 @@ class SparePlacesTest {
 
     /** A spare place is lost if the request takes some milliseconds, as it may on a busy machine: so three tries. */
     private String get(int port, String path) {
+        return get(port, path, "*/*");
+    }
+
+    private String get(int port, String path, String accept) {
         String answer = "";
         for (int i = 0; i < 3 && !answer.startsWith("HTTP"); i++) {
             try {
-                answer = ask(port, "GET " + path + " HTTP/1.1\r\nHost: localhost\r\n\r\n");
+                answer = ask(port, "GET " + path + " HTTP/1.1\r\nHost: localhost\r\nAccept: " + accept + "\r\n\r\n");
             } catch (IOException e) {
                 answer = e.toString();
             }
@@ -80,6 +84,8 @@ class SparePlacesTest {
         String refusal = get(port, "/kv/a");
         assertTrue(refusal.startsWith("HTTP/1.1 503"), refusal);
         assertTrue(refusal.contains("--max-connections"), refusal);
+        String events = get(port, "/api/v1/changes", "text/event-stream");
+        assertTrue(events.startsWith("HTTP/1.1 200") && events.contains("\nretry: 1000\n"), events);
     }
 
     @Test
