@@ -103,7 +103,7 @@ public interface Changes {
         /**
          * {@return the newest version at which the changes returned so far add up to a state of the store} It is never
          * inside a batch, and it also advances if only keys without the prefix change. It advances whenever the cursor
-         * has caught up, and about every 65,536 changes before that. But merges erase intermediate states: once a
+         * has caught up, and about every 16,384 changes before that. But merges erase intermediate states: once a
          * cursor is in merged data, only {@link #token()} advances until it has caught up.
          */
         long version();

@@ -28,8 +28,8 @@ import org.jspecify.annotations.Nullable;
  */
 final class ChangeSearch {
 
-    /** The maximum number of records in a window; their places take 2 MB. */
-    static final int MAX_WINDOW = 1 << 16;
+    /** The maximum number of records in a window; their places take 600 kB. */
+    static final int MAX_WINDOW = 1 << 14;
 
     private static final int MIN_ZONE_BYTES = 16 << 10;
     private static final int MAX_ZONES_PER_SEGMENT = 512;
@@ -144,7 +144,7 @@ final class ChangeSearch {
     boolean inWindow(Location location) {
         LongHashSet known = locations;
         if (known == null) {
-            known = new LongHashSet(2 * places.size());
+            known = new LongHashSet(places.size());
             for (Place place : places) {
                 known.add(pack(place.segment().handle(), place.offset));
             }

@@ -244,6 +244,7 @@ public final class GroupRecords {
         }
         if (buffer.capacity() > FIRST_CAPACITY) {
             use(initial);
+            key.at(records, 0, 0); // or it would keep the large buffer reachable
         }
         for (int i = 0; i < count; i++) {
             newest[bucket(high[i])] = NONE;
