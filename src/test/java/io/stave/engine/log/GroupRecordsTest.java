@@ -82,6 +82,9 @@ class GroupRecordsTest {
         group.reserve(100_000, 1);
         assertSame(grown, group.buffer());
 
+        add(put(1), 6);
+        assertEquals(8, group.key(0).length());
+
         WeakReference<ByteBuffer> reference = new WeakReference<>(grown);
         grown = null;
         group = group.emptied();
