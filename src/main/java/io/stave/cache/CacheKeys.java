@@ -89,6 +89,16 @@ final class CacheKeys {
             compact[0] |= COMPACT;
             return new CacheKey(compact, NOT_SERIALIZED, null);
         }
+        try {
+            return composite(key);
+        } catch (StackOverflowError e) {
+            // The cycle may be in the key's own equals or hashCode, where it cannot be detected in advance.
+            throw new IllegalArgumentException("cannot use " + key.getClass().getTypeName()
+                    + " as a cache key: it contains itself or is nested too deeply");
+        }
+    }
+
+    private CacheKey composite(Object key) {
         KeyDigest digest = new KeyDigest(key);
         if (!digest.opaqueClasses().isEmpty()) {
             return opaque(key, digest.opaqueClasses());

@@ -83,9 +83,9 @@ public final class CacheOptions {
      * or in a backup. By default, only the JDK's data classes are therefore allowed: strings, numbers, dates,
      * collections and the like. Putting anything else throws {@link IllegalArgumentException}.
      *
-     * @param classes patterns of {@link java.io.ObjectInputFilter.Config#createFilter}, separated by semicolons:
-     *     {@code com.shop.Price} for a class, {@code com.shop.*} for a package, {@code com.shop.**} to include its
-     *     subpackages, and a leading {@code !} to reject. The first match decides
+     * @param classes patterns of {@link java.io.ObjectInputFilter.Config#createFilter}, separated by semicolons or
+     *     commas: {@code com.shop.Price} for a class, {@code com.shop.*} for a package, {@code com.shop.**} to include
+     *     its subpackages, and a leading {@code !} to reject. The first match decides
      * @return a copy with this setting
      */
     public CacheOptions classes(String classes) {

@@ -266,7 +266,20 @@ final class CacheSpace {
         return serialization.encode(value);
     }
 
-    /** Changes with each {@link #clear}. Read it before loading a value, and pass it to {@link #put}. */
+    /** Keeps the loads in flight from storing their values. */
+    void cancelLoads() {
+        clearing.writeLock().lock();
+        try {
+            generation.incrementAndGet();
+        } finally {
+            clearing.writeLock().unlock();
+        }
+    }
+
+    /**
+     * Changes with each {@link #clear} and {@link #cancelLoads}. Read it before loading a value, and pass it to
+     * {@link #put}.
+     */
     long generation() {
         return Integer.toUnsignedLong(generation.get());
     }
@@ -295,6 +308,9 @@ final class CacheSpace {
             }
         } catch (StoreFullException e) {
             boolean unused = remove(key);
+        } catch (IllegalArgumentException e) {
+            boolean unused = remove(key); // the store refused the value, and the previous one is outdated
+            throw e;
         } finally {
             clearing.readLock().unlock();
         }

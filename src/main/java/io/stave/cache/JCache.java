@@ -113,7 +113,7 @@ final class JCache<K, V> implements Cache<K, V> {
     /** What to put in the place of what was found, or nothing. */
     private @Nullable V exchange(K key, V next, boolean ifAbsent, boolean ifPresent) {
         CacheKey stored = stored(key);
-        byte[] encoded = encoded(next);
+        byte[] encoded = entries.encodedOrDiscard(next, ifPresent ? List.of(stored) : List.of());
         long begun = System.nanoTime();
         return space.locks.locked(stored, () -> {
             V found = entries.find(stored);
@@ -174,7 +174,7 @@ final class JCache<K, V> implements Cache<K, V> {
     @Override
     public void put(K key, V value) {
         CacheKey stored = stored(key);
-        byte[] encoded = encoded(value);
+        byte[] encoded = entries.encodedOrDiscard(value, List.of(stored));
         long begun = System.nanoTime();
         boolean unused = space.locks.locked(stored, () -> {
             entries.write(key, value);
@@ -310,7 +310,7 @@ final class JCache<K, V> implements Cache<K, V> {
         ensureOpen();
         Map<K, CacheKey> stored = stored(map.keySet());
         Map<K, byte[]> encoded = new HashMap<>();
-        map.forEach((key, value) -> encoded.put(key, encoded(value)));
+        map.forEach((key, value) -> encoded.put(key, entries.encodedOrDiscard(value, stored.values())));
         long begun = System.nanoTime();
         space.locks.locked(stored.values(), () -> {
             List<Entry<? extends K, ? extends V>> pairs = new ArrayList<>();
@@ -343,6 +343,7 @@ final class JCache<K, V> implements Cache<K, V> {
     @Override
     public void removeAll() {
         ensureOpen();
+        space.cancelLoads(); // the scan cannot see keys that are still being loaded
         Set<K> keys = new HashSet<>();
         try (Range.Cursor<byte[]> ids = space.ids()) {
             for (K key = nextKey(ids); key != null; key = nextKey(ids)) {

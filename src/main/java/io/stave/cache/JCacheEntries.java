@@ -1,6 +1,7 @@
 package io.stave.cache;
 
 import io.stave.cache.CacheSpace.Hit;
+import java.util.Collection;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.LinkedHashSet;
@@ -8,6 +9,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import java.util.function.Function;
@@ -35,6 +38,10 @@ final class JCacheEntries<K, V> {
     private final JCacheListeners<K, V> listeners;
     private final JCacheStatistics statistics;
     private final CompleteConfiguration<K, V> configuration;
+
+    /** The running calls of {@link #preload}, oldest first. */
+    private final List<Preload> preloads = new CopyOnWriteArrayList<>();
+
     final @Nullable CacheLoader<K, V> loader;
     final @Nullable CacheWriter<K, V> writer;
 
@@ -71,6 +78,26 @@ final class JCacheEntries<K, V> {
 
     byte[] encoded(V value) {
         return space.encode(checked(configuration.getValueType(), value, "value"));
+    }
+
+    /** Encodes a value for a put. If that fails, removes the values that the put would have replaced. */
+    byte[] encodedOrDiscard(V value, Collection<CacheKey> replaced) {
+        Object checked = checked(configuration.getValueType(), value, "value");
+        try {
+            return space.encode(checked);
+        } catch (RuntimeException e) {
+            for (CacheKey stored : replaced) {
+                boolean unused = space.locks.locked(stored, () -> {
+                    outdatePreloads(stored);
+                    return space.remove(stored);
+                });
+            }
+            throw e;
+        }
+    }
+
+    private void outdatePreloads(CacheKey stored) {
+        preloads.forEach(preload -> preload.outdated.add(stored.stripped()));
     }
 
     static Object checked(Class<?> type, @Nullable Object given, String what) {
@@ -147,6 +174,7 @@ final class JCacheEntries<K, V> {
      * Stores a value, and returns false if it expired at once. The caller holds the key's lock, as for what follows.
      */
     boolean keep(K key, CacheKey stored, V value, byte[] encoded) {
+        outdatePreloads(stored);
         return keep(key, stored, value, encoded, CacheSpace.ANY_GENERATION);
     }
 
@@ -166,6 +194,7 @@ final class JCacheEntries<K, V> {
     }
 
     boolean drop(K key, CacheKey stored, long begun) {
+        outdatePreloads(stored);
         V before = listeners.isEmpty() ? null : find(stored);
         // The store alone would also count an entry that is past its deadline.
         boolean existed = space.find(stored, false) != null && space.remove(stored);
@@ -256,20 +285,42 @@ final class JCacheEntries<K, V> {
         return found;
     }
 
-    /** Implements {@link Cache#loadAll}. Holds no lock while the loader runs. */
+    /** Implements {@link Cache#loadAll}. Holds no lock while the loader runs, and skips keys that change meanwhile. */
     void preload(CacheLoader<K, V> source, Map<K, CacheKey> keys, boolean replace) {
         if (!replace) {
             keys.values().removeIf(this::contains);
         }
         long generation = space.generation();
-        loadAll(source, keys.keySet()).forEach((key, value) -> {
-            if (value != null) {
-                CacheKey stored = stored(key);
-                byte[] encoded = encoded(value);
-                boolean unused = space.locks.locked(
-                        stored, () -> (replace || !contains(stored)) && keep(key, stored, value, encoded, generation));
+        Preload own = new Preload();
+        preloads.add(own);
+        try {
+            loadAll(source, keys.keySet()).forEach((key, value) -> {
+                if (value != null) {
+                    CacheKey stored = stored(key);
+                    byte[] encoded = encoded(value);
+                    boolean unused = space.locks.locked(
+                            stored,
+                            () -> (replace || !contains(stored))
+                                    && own.claim(stored)
+                                    && keep(key, stored, value, encoded, generation));
+                }
+            });
+        } finally {
+            preloads.remove(own);
+        }
+    }
+
+    private final class Preload {
+        final Set<CacheKey> outdated = ConcurrentHashMap.newKeySet();
+
+        /** Returns whether this load may store the key, in which case older loads no longer may. */
+        boolean claim(CacheKey stored) {
+            if (outdated.contains(stored)) {
+                return false;
             }
-        });
+            preloads.stream().takeWhile(other -> other != this).forEach(older -> older.outdated.add(stored.stripped()));
+            return true;
+        }
     }
 
     private Map<K, V> loadAll(CacheLoader<K, V> source, Set<K> keys) {
@@ -289,7 +340,7 @@ final class JCacheEntries<K, V> {
             }
             case SET -> {
                 V next = Objects.requireNonNull(value);
-                byte[] encoded = encoded(next);
+                byte[] encoded = encodedOrDiscard(next, List.of(stored));
                 write(key, next);
                 if (keep(key, stored, next, encoded)) {
                     statistics.puts.add(begun);

@@ -16,12 +16,15 @@ import java.time.OffsetDateTime;
 import java.time.YearMonth;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.Comparator;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.SortedMap;
+import java.util.SortedSet;
 import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 
@@ -112,6 +115,18 @@ final class KeyDigest {
         return object.equals(copy) && object.hashCode() == copy.hashCode() ? copy : null;
     }
 
+    /** Refuses a sorted collection whose {@code equals} follows a comparator, which its hash code does not. */
+    static void requireNaturalOrder(Object part) {
+        Comparator<?> order = part instanceof SortedSet<?> set
+                ? set.comparator()
+                : part instanceof SortedMap<?, ?> map ? map.comparator() : null;
+        if (order != null && !order.equals(Comparator.naturalOrder()) && !order.equals(Comparator.reverseOrder())) {
+            throw new IllegalArgumentException("cannot use " + part.getClass().getTypeName()
+                    + " with a comparator in a cache key: equal ones may have different elements. Copy it into a"
+                    + " list, or a plain set or map");
+        }
+    }
+
     private byte[] digest(@Nullable Object part) {
         MessageDigest out = sha256();
         write(out, part);
@@ -139,6 +154,7 @@ final class KeyDigest {
     }
 
     private void writeComposite(MessageDigest out, Object part) {
+        requireNaturalOrder(part);
         Object plain = plainCopy(part);
         if (plain instanceof List<?> list) {
             writeHeader(out, "list", list.size());

@@ -50,7 +50,7 @@ final class Serialization {
 
     /** A null loader stands for the context class loader of the reading thread. */
     Serialization(CacheOptions options, @Nullable ClassLoader loader) {
-        String configured = Arrays.stream(options.classes().split(";", -1))
+        String configured = Arrays.stream(options.classes().split("[;,]", -1))
                 .map(String::strip)
                 .collect(Collectors.joining(";"));
         this.filter = ObjectInputFilter.Config.createFilter(configured + ";" + ALLOWED_BY_DEFAULT + "!*");
@@ -116,19 +116,26 @@ final class Serialization {
 
     @Nullable
     Object decode(byte[] bytes) throws UnreadableException {
-        return decode(bytes, Map.of(), filter);
+        return decode(bytes, Map.of(), filter, null);
     }
 
-    /** Decodes a stored key, which may also contain enums and the {@code trusted} classes. */
+    /**
+     * Decodes a stored key, which may also contain enums and the {@code trusted} classes. A key whose classes have
+     * changed is unreadable: deserialization skips or defaults fields, which would turn it into another key.
+     */
     Object decodeKey(byte[] bytes, Map<String, Class<?>> trusted) throws UnreadableException {
-        Object key = decode(bytes, trusted, query -> {
+        ObjectInputFilter allowed = query -> {
             Class<?> type = query.serialClass() == null ? Object.class : elementType(query.serialClass());
             return Enum.class.isAssignableFrom(type) || trusted.containsKey(type.getName())
                     ? ObjectInputFilter.Status.ALLOWED
                     : filter.checkInput(query);
-        });
+        };
+        KeyShape shape = new KeyShape();
+        Object key = decode(bytes, trusted, allowed, shape);
         if (key == null) {
             throw new UnreadableException(new IOException("a stored key is null"));
+        } else if (bytes[0] == OBJECT && !shape.matches(key)) {
+            throw new UnreadableException(new IOException("the classes of a stored key have changed"));
         }
         return key;
     }
@@ -138,19 +145,21 @@ final class Serialization {
     Object copy(Graph graph) throws UnreadableException {
         Map<String, Class<?>> known = new HashMap<>();
         graph.classes().forEach(type -> known.put(type.getName(), type));
-        return decode(graph.bytes(), known, query -> {
+        ObjectInputFilter collector = query -> {
             if (query.serialClass() != null) {
                 graph.classes().add(query.serialClass());
             }
             return ObjectInputFilter.Status.ALLOWED;
-        });
+        };
+        return decode(graph.bytes(), known, collector, null);
     }
 
     static Class<?> elementType(Class<?> type) {
         return type.isArray() ? elementType(type.getComponentType()) : type;
     }
 
-    private @Nullable Object decode(byte[] bytes, Map<String, Class<?>> known, ObjectInputFilter allowed)
+    private @Nullable Object decode(
+            byte[] bytes, Map<String, Class<?>> known, ObjectInputFilter allowed, @Nullable KeyShape shape)
             throws UnreadableException {
         try {
             byte[] body = Arrays.copyOfRange(bytes, 1, bytes.length);
@@ -162,7 +171,7 @@ final class Serialization {
                 case BY_CODEC ->
                     Objects.requireNonNull(
                             Objects.requireNonNull(codec, "no codec").decode(body));
-                case OBJECT -> deserialize(body, known, allowed);
+                case OBJECT -> deserialize(body, known, allowed, shape);
                 default -> throw new IOException("unknown encoding " + bytes[0]);
             };
         } catch (Exception | LinkageError | AssertionError e) {
@@ -171,11 +180,20 @@ final class Serialization {
         }
     }
 
-    private @Nullable Object deserialize(byte[] bytes, Map<String, Class<?>> known, ObjectInputFilter allowed)
+    private @Nullable Object deserialize(
+            byte[] bytes, Map<String, Class<?>> known, ObjectInputFilter allowed, @Nullable KeyShape shape)
             throws IOException, ClassNotFoundException {
         try (ObjectInputStream in = new ObjectInputStream(new ByteArrayInputStream(bytes)) {
             @Override
             protected Class<?> resolveClass(ObjectStreamClass description) throws IOException, ClassNotFoundException {
+                Class<?> type = find(description);
+                if (shape != null) {
+                    shape.add(description, type);
+                }
+                return type;
+            }
+
+            private Class<?> find(ObjectStreamClass description) throws IOException, ClassNotFoundException {
                 Class<?> type = known.get(description.getName());
                 ClassLoader from = loader == null ? Thread.currentThread().getContextClassLoader() : loader;
                 try {
@@ -247,6 +265,7 @@ final class Serialization {
 
             @Override
             protected Object replaceObject(Object object) {
+                KeyDigest.requireNaturalOrder(object);
                 Object copy = object instanceof Serializable ? null : KeyDigest.plainCopy(object);
                 Object written = copy == null ? object : copy;
                 instantiated.add(written.getClass());

@@ -10,6 +10,8 @@ import java.util.concurrent.CancellationException;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -22,9 +24,15 @@ import org.springframework.cache.support.AbstractValueAdaptingCache;
  * <p>The first caller that misses a key registers a load and runs the loader on its own thread, holding no lock. Other
  * callers share the result. A put, evict or clear unregisters the load: its callers still get the value, but it is not
  * cached, because it may predate the change.
+ *
+ * <p>A loader's future may never complete. Once all its callers have given up, or it is overdue, the next caller starts
+ * another load. The first of them to complete is cached, so a source that is merely slow still fills the cache.
  */
 final class SpringCache extends AbstractValueAdaptingCache {
+    private static final Duration MAX_SHARING_TIME = Duration.ofMinutes(1);
+
     private final String name;
+    private final long sharingNanos;
     private final CacheSpace space;
     private final @Nullable Duration timeToLive;
     private final Map<CacheKey, Load> loads = new ConcurrentHashMap<>();
@@ -37,6 +45,10 @@ final class SpringCache extends AbstractValueAdaptingCache {
         this.name = name;
         this.space = new CacheSpace(store, name, options, null, false);
         this.timeToLive = options.timeToLive();
+        this.sharingNanos = (timeToLive == null || timeToLive.compareTo(MAX_SHARING_TIME) > 0
+                        ? MAX_SHARING_TIME
+                        : timeToLive)
+                .toNanos();
     }
 
     SpringCacheManager.Statistics statistics() {
@@ -92,7 +104,13 @@ final class SpringCache extends AbstractValueAdaptingCache {
     @Override
     public void put(Object key, @Nullable Object value) {
         CacheKey cacheKey = cacheKey(key);
-        byte[] encoded = space.encode(value);
+        byte[] encoded;
+        try {
+            encoded = space.encode(value);
+        } catch (RuntimeException e) {
+            evict(key); // the previous value is outdated
+            throw e;
+        }
         boolean unused = space.locks.locked(cacheKey, () -> store(cacheKey, encoded, CacheSpace.ANY_GENERATION));
     }
 
@@ -118,10 +136,9 @@ final class SpringCache extends AbstractValueAdaptingCache {
             return (T) hit.value();
         }
         while (true) {
-            Load own = new Load(cacheKey);
-            Load running = loads.putIfAbsent(cacheKey, own);
-            // A loader that asks for its own key must not wait for itself.
-            if (running == null || running.loadingThread == Thread.currentThread()) {
+            Load own = new Load(cacheKey, true);
+            Load running = own.registerOrJoin();
+            if (running == own) {
                 own.run(() -> CompletableFuture.completedFuture(call(key, loader)));
                 try {
                     return (T) own.result.join();
@@ -130,9 +147,9 @@ final class SpringCache extends AbstractValueAdaptingCache {
                 }
             }
             try {
-                return (T) running.result.join();
+                return (T) running.await();
             } catch (CompletionException | CancellationException e) {
-                // That failure belongs to another caller. Try again with this caller's loader.
+                // Another caller's load failed or is overdue. Try again with this caller's loader.
             }
         }
     }
@@ -147,25 +164,34 @@ final class SpringCache extends AbstractValueAdaptingCache {
 
     @Override
     public @Nullable CompletableFuture<?> retrieve(Object key) {
-        ValueWrapper found = get(key);
+        ValueWrapper found;
+        try {
+            found = get(key);
+        } catch (IllegalArgumentException e) {
+            return CompletableFuture.failedFuture(e);
+        }
         return found == null ? null : CompletableFuture.completedFuture(found);
     }
 
     @Override
     @SuppressWarnings("unchecked")
     public <T> CompletableFuture<T> retrieve(Object key, Supplier<CompletableFuture<T>> loader) {
-        CacheKey cacheKey = cacheKey(key);
+        CacheKey cacheKey;
+        try {
+            cacheKey = cacheKey(key);
+        } catch (IllegalArgumentException e) {
+            return CompletableFuture.failedFuture(e);
+        }
         Hit hit = findAndCount(cacheKey);
         if (hit != null) {
             return (CompletableFuture<T>) CompletableFuture.completedFuture(hit.value());
         }
-        Load own = new Load(cacheKey);
-        Load running = loads.putIfAbsent(cacheKey, own);
-        if (running == null) {
+        Load own = new Load(cacheKey, false);
+        Load running = own.registerOrJoin();
+        if (running == own) {
             own.run(loader);
         }
-        // A copy, so that a caller who cancels does not cancel the others.
-        return (CompletableFuture<T>) (running == null ? own : running).result.copy();
+        return (CompletableFuture<T>) running.share();
     }
 
     @Override
@@ -195,9 +221,63 @@ final class SpringCache extends AbstractValueAdaptingCache {
         volatile @Nullable Thread loadingThread;
         private final CacheKey key;
         private final long generation = space.generation();
+        private final boolean blocking;
+        private final long started = System.nanoTime();
+        private final AtomicInteger callers = new AtomicInteger(1);
 
-        Load(CacheKey key) {
+        /** Shared by loads that replaced one another with no change to the key in between. */
+        private volatile Object series = new Object();
+
+        Load(CacheKey key, boolean blocking) {
             this.key = key;
+            this.blocking = blocking;
+        }
+
+        /** Returns the load to wait for, or this one if the caller must run it. */
+        Load registerOrJoin() {
+            Load registered = loads.compute(key, (same, running) -> {
+                if (running == null) {
+                    return this;
+                } else if (running.isStalled()) {
+                    if (running.generation == generation) {
+                        series = running.series;
+                    }
+                    return this;
+                }
+                running.callers.incrementAndGet();
+                return running;
+            });
+            // A loader that asks for its own key must not wait for itself.
+            if (registered.loadingThread == Thread.currentThread()) {
+                registered.callers.decrementAndGet();
+                return this;
+            }
+            return registered;
+        }
+
+        private boolean isStalled() {
+            return !blocking && (callers.get() == 0 || remainingNanos() <= 0);
+        }
+
+        private long remainingNanos() {
+            return sharingNanos - (System.nanoTime() - started);
+        }
+
+        /** A future for one caller, whose cancellation or timeout does not affect the others. */
+        CompletableFuture<@Nullable Object> share() {
+            CompletableFuture<@Nullable Object> copy = result.copy();
+            CompletableFuture<?> unused = copy.whenComplete((value, failure) -> callers.decrementAndGet());
+            return copy;
+        }
+
+        @Nullable
+        Object await() {
+            return (blocking ? result : share().orTimeout(remainingNanos(), TimeUnit.NANOSECONDS)).join();
+        }
+
+        private boolean isCurrent() {
+            Load registered = loads.get(key);
+            return registered != null && registered.series.equals(series);
         }
 
         /** Calls the loader, and rethrows what it throws. */
@@ -222,7 +302,7 @@ final class SpringCache extends AbstractValueAdaptingCache {
 
         private @Nullable Object cache(@Nullable Object value) {
             byte[] encoded = space.encode(value);
-            boolean unused = space.locks.locked(key, () -> loads.get(key) == this && store(key, encoded, generation));
+            boolean unused = space.locks.locked(key, () -> isCurrent() && store(key, encoded, generation));
             return value;
         }
 

@@ -7,6 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import java.io.Serializable;
 import java.math.BigDecimal;
+import java.nio.charset.StandardCharsets;
 import java.sql.Timestamp;
 import java.time.DayOfWeek;
 import java.time.ZonedDateTime;
@@ -19,6 +20,7 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.TreeSet;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -200,6 +202,60 @@ class CacheKeysTest extends CacheFixture {
         assertNull(get(new Query(DayOfWeek.FRIDAY, List.of(), null)));
         cache.evict(new Query(DayOfWeek.MONDAY, List.of(), new User("ANN", "")));
         assertNull(get(nested));
+    }
+
+    record Shape1(int a) implements Serializable {}
+
+    record Shape2(int a, int b) implements Serializable {}
+
+    static Stream<Pair> changedKeys() {
+        return Stream.of(new Pair(new Shape2(1, 2), new Shape1(1)), new Pair(new Shape1(1), new Shape2(1, 0)));
+    }
+
+    @ParameterizedTest(name = "{index}")
+    @MethodSource("changedKeys")
+    void aStoredKeyWhoseFieldsHaveChangedIsDropped(Pair keys) {
+        CacheSpace space = (CacheSpace) cache.getNativeCache();
+        // Renaming the class in the stream gives what an earlier version of the new class would have written.
+        byte[] old = new String(space.key(keys.key).serialized(), StandardCharsets.ISO_8859_1)
+                .replace(keys.key.getClass().getName(), keys.same.getClass().getName())
+                .getBytes(StandardCharsets.ISO_8859_1);
+        byte[] id = space.key(keys.same).id().clone();
+        id[id.length - 1]++;
+        store.space("cache/test").put(id, StoredEntry.encode(old, space.encode("other"), StoredEntry.NEVER));
+        restart();
+        assertNull(get(keys.same));
+        assertEquals(0, storedRecords());
+    }
+
+    @Test
+    void aSortedCollectionWithACustomComparatorIsRefused() {
+        Set<String> set = new TreeSet<>(String.CASE_INSENSITIVE_ORDER);
+        Map<String, String> map = new TreeMap<>(String.CASE_INSENSITIVE_ORDER);
+        for (Object key : List.of(set, map, List.of(set), new Query(DayOfWeek.MONDAY, List.of(), map))) {
+            String message = assertThrows(IllegalArgumentException.class, () -> cache.put(key, "value"))
+                    .getMessage();
+            assertTrue(message.contains("java.util.Tree"), message);
+        }
+    }
+
+    @Test
+    void aCyclicKeyIsRefusedByName() {
+        List<Object> list = new ArrayList<>();
+        Query query = new Query(DayOfWeek.MONDAY, List.of(), list);
+        list.add(query);
+        for (Object key : List.of(list, query)) {
+            String message = assertThrows(IllegalArgumentException.class, () -> cache.put(key, "value"))
+                    .getMessage();
+            assertTrue(message.contains(key.getClass().getName()), message);
+        }
+    }
+
+    @Test
+    void commasSeparateAllowedClasses() {
+        restart(CacheOptions.defaults().classes("com.shop.*, io.stave.cache.*"));
+        cache.put("key", new Shape1(1));
+        assertEquals(new Shape1(1), cache.get("key", Shape1.class));
     }
 
     @Test

@@ -7,6 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertSame;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -121,6 +122,46 @@ class CacheLoadingTest extends CacheFixture {
     @Test
     void aLoaderMayUseTheCache() {
         assertEquals("ab", cache.get("key", () -> cache.get("key", () -> "a") + cache.get("other", () -> "b")));
+    }
+
+    @Test
+    void aLoadThatAllCallersGaveUpIsNotJoined() {
+        assertTrue(cache.retrieve("key", CompletableFuture::new).cancel(true));
+        assertEquals("fresh", retrieve("fresh").getNow(null));
+    }
+
+    @Test
+    void aLoadIsNotAwaitedBeyondTheTimeToLive() {
+        restart(CacheOptions.defaults().timeToLive(Duration.ofMillis(20)));
+        assertFalse(cache.retrieve("key", CompletableFuture::new).isDone());
+        assertEquals("fresh", cache.get("key", () -> "fresh"));
+    }
+
+    @Test
+    void aSlowLoadThatWasReplacedStillFillsTheCache() {
+        CompletableFuture<String> slow = new CompletableFuture<>();
+        assertTrue(cache.retrieve("key", () -> slow).cancel(true));
+        assertFalse(cache.retrieve("key", CompletableFuture::new).isDone());
+        slow.complete("slow");
+        assertEquals("slow", get("key"));
+    }
+
+    @Test
+    void anAsynchronousLoaderMayAskForItsOwnKey() {
+        assertEquals("inner", cache.retrieve("key", () -> retrieve("inner")).getNow(null));
+    }
+
+    @Test
+    void aRefusedKeyFailsTheFuture() {
+        assertTrue(cache.retrieve(new Object()).isCompletedExceptionally());
+        assertTrue(cache.retrieve(new Object(), CompletableFuture::new).isCompletedExceptionally());
+    }
+
+    @Test
+    void aFailedPutRemovesThePreviousValue() {
+        cache.put("key", "old");
+        assertThrows(IllegalArgumentException.class, () -> cache.put("key", new Object()));
+        assertNull(get("key"));
     }
 
     private CompletableFuture<String> retrieve(String loaded) {
