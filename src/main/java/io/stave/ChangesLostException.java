@@ -1,8 +1,9 @@
 package io.stave;
 
 /**
- * Some changes behind a version are not known any more: a merge has dropped deletes, or the version is of another
- * store. To go on, read what there is, in a {@link Snapshot} for example, and follow the changes behind its version.
+ * Some changes after a version are no longer known: a merge has dropped deletes, or the version is from another store
+ * or another history of this one. To recover, read the store in a {@link Snapshot}, and follow the changes after its
+ * version.
  *
  * @since 0.2
  */
@@ -19,8 +20,8 @@ public final class ChangesLostException extends StaveException {
      */
     public ChangesLostException(long version, String why) {
         super(
-                "Changes behind version " + version + " may be missing: " + why
-                        + ". Read the store again, in a snapshot, and go on behind the version of that.",
+                "Changes after version " + version + " may be missing: " + why
+                        + ". Read the store again in a snapshot, and continue after its version.",
                 null);
         this.version = version;
     }

@@ -24,7 +24,9 @@ public final class StoreFailedException extends StaveException {
     public StoreFailedException(Throwable cause) {
         super(
                 "The store has stopped writing since this failed: " + reason(cause)
-                        + ". Reads go on. Close the store, check the disk, and open it again.",
+                        + ". Reads go on. Close the store, "
+                        + (cause instanceof OutOfMemoryError ? "give the process more memory" : "check the disk")
+                        + ", and open it again.",
                 cause);
     }
 

@@ -9,6 +9,7 @@ import io.stave.engine.read.ReadPath;
 import io.stave.io.StoreId;
 import io.stave.keydir.KeyHash;
 import io.stave.manifest.History;
+import java.util.Objects;
 
 /** The changes of an open store, as {@link Changes} says. */
 public final class StoreChanges implements Changes {
@@ -88,7 +89,7 @@ public final class StoreChanges implements Changes {
 
     @Override
     public Cursor resume(String token) {
-        ResumeToken start = ResumeToken.decode(token);
+        ResumeToken start = ResumeToken.decode(Objects.requireNonNull(token, "token"));
         store.reads.ensureOpen();
         if (!start.store().equals(store.id)) {
             throw new ChangesLostException(start.position(), "the token is from another store, " + start.store());

@@ -37,7 +37,7 @@ public final class RecoverableErrors {
                 "hints are written again"),
         STATS(
                 "STATS cannot be written",
-                "That harms nobody but those who look on; see whether the disk is full",
+                "Only monitoring is affected; check the free disk space and memory",
                 "STATS is written again");
 
         private final String begins;
