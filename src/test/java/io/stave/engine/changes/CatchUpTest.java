@@ -25,6 +25,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.HashSet;
+import java.util.List;
 import java.util.Set;
 import java.util.concurrent.FutureTask;
 import java.util.concurrent.TimeUnit;
@@ -71,6 +72,39 @@ class CatchUpTest {
                 assertEquals(0, version % BATCH);
                 assertTrue(version < returned && version >= returned - WINDOW, version + " after " + returned);
             }
+        }
+    }
+
+    @Test
+    void versionStaysOutsideABatchThatIsLongerThanAWindow() {
+        try (Stave store = Engine.open(new SimulatedDirectory(), OPTIONS, true);
+                Changes.Cursor changes = cursor(store)) {
+            Batch batch = new Batch();
+            for (int i = 0; i < 3 * WINDOW; i++) {
+                batch.put(("key" + i).getBytes(), new byte[1]);
+            }
+            store.apply(batch);
+            store.sync();
+            while (changes.next(Duration.ZERO) != null) {
+                assertEquals(0, changes.version());
+            }
+            assertEquals(3 * WINDOW, changes.version());
+        }
+    }
+
+    /** The follower lacks the first value of key0 until the last write, so it has no earlier state of the store. */
+    @Test
+    void versionWaitsForTheSuccessorOfARecordThatAMergeHasDropped() {
+        try (Stave store = Engine.open(new SimulatedDirectory(), OPTIONS.segmentLength(4096), true);
+                Changes.Cursor changes = cursor(store)) {
+            fill(store, 50);
+            long last = store.put("key0".getBytes(), new byte[1]);
+            store.sync();
+            store.merge(List.of(1L));
+            while (changes.next(Duration.ZERO) != null) {
+                assertEquals(0, changes.version());
+            }
+            assertEquals(last, changes.version());
         }
     }
 
