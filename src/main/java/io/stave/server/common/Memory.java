@@ -1,6 +1,7 @@
 package io.stave.server.common;
 
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
 
 /**
@@ -99,11 +100,31 @@ public final class Memory {
         return new Share();
     }
 
+    /**
+     * Bytes that several connections refer to, such as a published message. They count once towards the total, for as
+     * long as any share holds them, and in full towards the limit of each of those shares.
+     */
+    public static final class Block {
+        private final long bytes;
+        private final AtomicInteger holders = new AtomicInteger();
+
+        /** Creates a block of the given size that no share holds yet. */
+        public Block(long bytes) {
+            this.bytes = bytes;
+        }
+
+        /** {@return its size in bytes} */
+        public long bytes() {
+            return bytes;
+        }
+    }
+
     /** What one connection holds. May be used by several threads. */
     public final class Share implements AutoCloseable {
 
         // Guarded by this.
         private long held;
+        private long heldInBlocks;
         private boolean known;
         private boolean closed;
 
@@ -119,11 +140,40 @@ public final class Memory {
 
         /** {@return whether the connection may hold so many bytes more; if so, it does from now on} */
         public synchronized boolean take(long bytes) {
-            if (closed || bytes > 0 && held + bytes > most()) {
+            if (closed || (bytes > 0 && held + heldInBlocks + bytes > most())) {
                 return false;
             }
             add(bytes);
             return true;
+        }
+
+        /** {@return whether the connection may hold the block} If so, it must give it back, even after closing. */
+        public synchronized boolean take(Block block) {
+            startGracePeriod();
+            heldInBlocks += block.bytes;
+            if (block.holders.getAndIncrement() == 0) {
+                taken.addAndGet(block.bytes);
+            }
+            if (closed || held + heldInBlocks > most()) {
+                give(block);
+                return false;
+            }
+            return true;
+        }
+
+        /** Gives back a block. Its memory is free once its last holder has done so. */
+        public synchronized void give(Block block) {
+            heldInBlocks -= block.bytes;
+            if (block.holders.decrementAndGet() == 0) {
+                taken.addAndGet(-block.bytes);
+            }
+        }
+
+        /** Called before the share grows: the grace period runs from when it last held little. */
+        private void startGracePeriod() {
+            if (held + heldInBlocks <= UNCOUNTED) {
+                since = System.nanoTime();
+            }
         }
 
         /** Takes note of what the connection holds in any case, for it was asked too late or cannot be refused. */
@@ -131,12 +181,14 @@ public final class Memory {
             if (closed && (bytes > 0 || held == 0)) {
                 return;
             }
+            if (held + heldInBlocks + bytes > UNCOUNTED) {
+                startGracePeriod();
+            }
             long before = counted();
             held += bytes;
             long more = counted() - before;
             if (more != 0) {
                 taken.addAndGet(more);
-                since = before == 0 ? System.nanoTime() : since;
             }
         }
 
@@ -147,7 +199,7 @@ public final class Memory {
 
         /** {@return how many bytes the connection may hold now, with those that it holds} */
         public synchronized long most() {
-            long free = limit - taken.get() + counted();
+            long free = limit - taken.get() + counted() + heldInBlocks;
             return Math.max(UNCOUNTED, known ? free / 3 * 2 : free - limit / STRANGERS_PART * (STRANGERS_PART - 1));
         }
 
@@ -157,7 +209,7 @@ public final class Memory {
          * @param now {@link System#nanoTime}
          */
         public synchronized boolean isGreedy(long now) {
-            return counted() > 0 && now - since > GRACE && held > most();
+            return now - since > GRACE && held + heldInBlocks > most();
         }
 
         /** The connection has ended: gives back everything, and takes nothing more. */

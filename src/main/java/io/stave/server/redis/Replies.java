@@ -26,7 +26,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class Replies {
 
-    /** So many messages are sent before others have their turn. */
+    /** How many messages, or pieces of one, are sent before other connections have their turn. */
     private static final int MOST_MESSAGES = 1_000;
 
     /** What a value counts that is being read: nobody knows how long it is. */
@@ -193,17 +193,26 @@ public final class Replies {
 
     /** Whether the client gets no reply to another command before he has read some, or something has ended. */
     boolean isFull() {
-        return longReply != null || pending.isFull() || !context.channel().isWritable();
+        return isInterrupted() || pending.isFull() || !context.channel().isWritable();
     }
 
     /** Whether one can be written now. */
     boolean isReady() {
-        return longReply == null && pending.isReady();
+        return !isInterrupted() && pending.isReady();
     }
 
     /** Whether there are none that have yet to be written. */
     boolean isEmpty() {
-        return longReply == null && pending.isEmpty();
+        return !isInterrupted() && pending.isEmpty();
+    }
+
+    /** Whether a reply or a message is partly sent, so that other replies have to wait. */
+    private boolean isInterrupted() {
+        return longReply != null || isInMessage();
+    }
+
+    private boolean isInMessage() {
+        return subscriber != null && subscriber.isInMessage();
     }
 
     /** Writes those that are ready. */
@@ -332,28 +341,42 @@ public final class Replies {
 
         @Override
         void arrive() {
-            publisher = publisher == null ? pending.publisher() : publisher;
-            if (publisher != null && !publisher.ended) {
+            if (!isInMessage() && waitsForPublisher()) {
                 return;
             }
-            publisher = null;
             Output out = frontEnd.output();
             out.form(connection.client().isResp3());
+            int buffer = shared.memory().buffer();
             int count = 0;
-            while (subscriber != null && longReply == null && context.channel().isWritable()) {
-                byte[] next = count++ == MOST_MESSAGES ? null : subscriber.next();
-                if (next == null) {
+            boolean endedLongMessage = false;
+            while (!endedLongMessage
+                    && subscriber != null
+                    && longReply == null
+                    && context.channel().isWritable()) {
+                boolean wasInMessage = isInMessage();
+                if (count++ == MOST_MESSAGES || !subscriber.writeNext(out, buffer)) {
                     break;
                 }
-                out.push(next);
-                if (out.length() >= shared.memory().buffer()) {
+                endedLongMessage = wasInMessage && !isInMessage();
+                if (out.length() >= buffer) {
                     sendMessages(out);
                 }
             }
             sendMessages(out);
-            if (count > MOST_MESSAGES) {
+            if (endedLongMessage) {
+                connection.run(); // Commands and replies that waited for it go before the next message.
+            }
+            if (endedLongMessage || count > MOST_MESSAGES) {
                 Replies.this.ring();
             }
+        }
+
+        private boolean waitsForPublisher() {
+            publisher = publisher == null ? pending.publisher() : publisher;
+            if (publisher != null && publisher.ended) {
+                publisher = null;
+            }
+            return publisher != null;
         }
 
         private void sendMessages(Output out) {
@@ -369,7 +392,7 @@ public final class Replies {
 
     /** Whether writes may go to the service: replies go out and no read is before them, or nobody wants replies. */
     boolean mayWrite() {
-        return closed || context.channel().isWritable() && !pending.hasReads();
+        return closed || (context.channel().isWritable() && !pending.hasReads());
     }
 
     /** The connection has ended. */

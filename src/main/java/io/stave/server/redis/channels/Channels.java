@@ -1,11 +1,10 @@
 package io.stave.server.redis.channels;
 
-import io.stave.server.redis.channels.Subscriber.Push;
+import io.stave.server.common.Memory.Block;
 import io.stave.server.redis.resp.Glob;
 import io.stave.service.KeyValueService;
 import io.stave.service.Message;
 import java.nio.ByteBuffer;
-import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.EnumMap;
 import java.util.List;
@@ -20,9 +19,8 @@ import org.jspecify.annotations.Nullable;
  * Who listens to which channels on this node. All that clients publish anywhere in a cluster comes here. Messages of
  * one thread reach each client in their order. For all threads.
  */
+@SuppressWarnings("ByteBufferBackingArray") // Names wrap whole arrays.
 public final class Channels {
-
-    private static final byte[] LINE_END = {'\r', '\n'};
 
     /** Those who have subscribed to the same; whoever leaves last takes it with him. */
     private record Audience(
@@ -38,26 +36,18 @@ public final class Channels {
                     clients.stream().filter(client -> client.mayHear(message)).count();
         }
 
-        /** Tells them; returns how many. */
-        int tell(Message message) {
+        /** Queues the message for those who may hear it, and returns their number. */
+        int tell(Message message, Block textMemory) {
             Push push = null;
             int count = 0;
             for (Subscriber client : clients) {
                 if (client.mayHear(message)) {
-                    push = push == null ? push(message) : push;
+                    push = push == null ? new Push(kind, name, message, textMemory) : push;
                     client.add(push);
                     count++;
                 }
             }
             return count;
-        }
-
-        private Push push(Message message) {
-            byte[] first = kind.message.getBytes(StandardCharsets.US_ASCII);
-            byte[] bytes = kind == Kind.PATTERN
-                    ? array(first, name.array(), message.channel(), message.text())
-                    : array(first, message.channel(), message.text());
-            return new Push(kind, name, bytes);
         }
     }
 
@@ -120,8 +110,9 @@ public final class Channels {
 
     /** Tells those on this node; returns how many. */
     public int tell(Message message) {
+        Block textMemory = new Block(message.text().length);
         return concerned(message).stream()
-                .mapToInt(audience -> audience.tell(message))
+                .mapToInt(audience -> audience.tell(message, textMemory))
                 .sum();
     }
 
@@ -167,23 +158,5 @@ public final class Channels {
     public int subscribers(Message message) {
         Audience named = of(message.sharded() ? Kind.SHARD : Kind.CHANNEL).get(ByteBuffer.wrap(message.channel()));
         return named == null ? 0 : named.count(message);
-    }
-
-    /** Strings in an array, as the protocol has them, but for the first character. */
-    private static byte[] array(byte[]... words) {
-        int length = 0;
-        List<byte[]> parts = new ArrayList<>();
-        parts.add((words.length + "\r\n").getBytes(StandardCharsets.US_ASCII));
-        for (byte[] word : words) {
-            parts.add(("$" + word.length + "\r\n").getBytes(StandardCharsets.US_ASCII));
-            parts.add(word);
-            parts.add(LINE_END);
-        }
-        for (byte[] part : parts) {
-            length += part.length;
-        }
-        ByteBuffer all = ByteBuffer.allocate(length);
-        parts.forEach(all::put);
-        return all.array();
     }
 }

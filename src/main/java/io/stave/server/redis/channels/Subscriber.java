@@ -1,6 +1,7 @@
 package io.stave.server.redis.channels;
 
 import io.stave.server.common.Memory.Share;
+import io.stave.server.redis.resp.Output;
 import io.stave.service.Message;
 import java.nio.ByteBuffer;
 import java.util.ArrayDeque;
@@ -21,11 +22,14 @@ public final class Subscriber implements AutoCloseable {
     public static final long MOST_UNREAD =
             Math.min(32L << 20, Runtime.getRuntime().maxMemory() / 32);
 
-    /** What a message takes beside its bytes while it waits, and a subscription beside its name. */
+    /** The approximate size of a subscription, without its name. */
     private static final int OVERHEAD = 100;
 
     /** What the automaton of a pattern takes, about, for each 64 characters that are begun. */
     private static final int PATTERN = 4 << 10;
+
+    /** A queue that has held more messages is replaced once it is empty, because it never shrinks. */
+    private static final int LONG_QUEUE = 64;
 
     /** The connection of the client. Any thread calls it. */
     public interface Line {
@@ -40,25 +44,20 @@ public final class Subscriber implements AutoCloseable {
         void cut();
     }
 
-    /**
-     * A message as it is sent, but for its first character.
-     *
-     * @param name of the channel or pattern for which the client gets it
-     */
-    record Push(Kind kind, ByteBuffer name, byte[] bytes) {
-        long cost() {
-            return OVERHEAD + bytes.length;
-        }
-    }
-
     private final Share share;
     private final Line line;
     private final Map<Kind, Set<ByteBuffer>> names = new EnumMap<>(Kind.class);
     private @Nullable Channels channels;
     private long nameBytes;
 
+    /** The message of which only the first {@link #written} bytes have been written. */
+    private @Nullable Push unfinished;
+
+    private int written;
+
     // Guarded by this.
-    private final ArrayDeque<Push> unread = new ArrayDeque<>();
+    private ArrayDeque<Push> unread = new ArrayDeque<>();
+    private boolean wasLong;
     private long unreadBytes;
     private boolean hasRung;
     private boolean closed;
@@ -151,11 +150,12 @@ public final class Subscriber implements AutoCloseable {
             if (closed) {
                 return;
             }
-            isTooMuch = unreadBytes > 0 && unreadBytes + push.cost() > MOST_UNREAD || !share.take(push.cost());
+            isTooMuch = (unreadBytes > 0 && unreadBytes + push.cost() > MOST_UNREAD) || !push.retain(share);
             closed = isTooMuch;
             rings = !hasRung;
             if (!isTooMuch) {
                 unread.add(push);
+                wasLong |= unread.size() > LONG_QUEUE;
                 unreadBytes += push.cost();
                 hasRung = true;
             }
@@ -167,28 +167,63 @@ public final class Subscriber implements AutoCloseable {
         }
     }
 
-    /** {@return the next message that the client has not unsubscribed from meanwhile, as {@link Push#bytes}} */
-    public byte @Nullable [] next() {
-        while (true) {
-            Push next;
-            synchronized (this) {
-                next = unread.poll();
-                if (next == null) {
-                    hasRung = false;
-                    return null;
-                }
-                unreadBytes -= next.cost();
-            }
-            share.give(next.cost());
-            if (of(next.kind).contains(next.name)) {
-                return next.bytes;
-            }
+    /**
+     * Writes the next piece of a message. Long messages go out in pieces so that no connection needs a whole copy.
+     *
+     * @param maxLength the length of a piece, in bytes
+     * @return false if there was nothing to write
+     */
+    public boolean writeNext(Output out, int maxLength) {
+        Push push = unfinished == null ? next() : unfinished;
+        if (push == null) {
+            return false;
+        }
+        unfinished = push;
+        int end = written + Math.min(maxLength, push.length() - written);
+        push.write(out, written, end);
+        written = end;
+        if (end == push.length()) {
+            releaseUnfinished();
+        }
+        return true;
+    }
+
+    /** {@return whether a message is partly written, so that nothing else may be sent to the client} */
+    public boolean isInMessage() {
+        return unfinished != null;
+    }
+
+    private void releaseUnfinished() {
+        if (unfinished != null) {
+            unfinished.release(share);
+            unfinished = null;
+            written = 0;
         }
     }
 
-    /** {@return whether there may be more messages} */
+    /** Removes the next message that the client is still subscribed to. The caller releases it. */
+    private synchronized @Nullable Push next() {
+        for (Push next = unread.poll(); next != null; next = unread.poll()) {
+            unreadBytes -= next.cost();
+            if (of(next.kind).contains(next.name)) {
+                return next;
+            }
+            next.release(share);
+        }
+        hasRung = false;
+        if (wasLong) {
+            unread = new ArrayDeque<>();
+            wasLong = false;
+        }
+        return null;
+    }
+
+    /**
+     * {@return whether {@link #writeNext} has to be called again} This holds until it has found nothing to write, even
+     * if the queue is empty, because new messages do not {@linkplain Line#ring ring} before that.
+     */
     public synchronized boolean hasNext() {
-        return !unread.isEmpty();
+        return hasRung;
     }
 
     /** Ends all subscriptions, and forgets what is unread. */
@@ -197,10 +232,11 @@ public final class Subscriber implements AutoCloseable {
         for (Kind kind : Kind.values()) {
             names(kind).forEach(name -> unsubscribe(kind, name));
         }
+        releaseUnfinished();
         synchronized (this) {
             closed = true;
+            unread.forEach(push -> push.release(share));
             unread.clear();
-            share.give(unreadBytes);
             unreadBytes = 0;
         }
     }

@@ -154,9 +154,14 @@ public final class Output {
     }
 
     private void raw(byte[] text) {
-        need(text.length);
-        System.arraycopy(text, 0, bytes, length, text.length);
-        length += text.length;
+        raw(text, 0, text.length);
+    }
+
+    /** Appends bytes that are already encoded. */
+    public void raw(byte[] encoded, int from, int count) {
+        need(count);
+        System.arraycopy(encoded, from, bytes, length, count);
+        length += count;
     }
 
     /** A line with a type and a number. */
@@ -229,11 +234,10 @@ public final class Output {
         line(resp3 ? '>' : '*', size);
     }
 
-    /** Likewise one that was written elsewhere, but for its first character. */
-    public void push(byte[] rest) {
-        need(1 + rest.length);
+    /** Writes the type character of a push whose remainder is already encoded. */
+    public void beginPush() {
+        need(1);
         bytes[length++] = (byte) (resp3 ? '>' : '*');
-        raw(rest);
     }
 
     /** So many pairs of a key and a value follow. */

@@ -271,6 +271,28 @@ class ChannelsTest {
         }
     }
 
+    /** The messages exceed the socket's buffers, so the commands arrive while one of them is partly sent. */
+    @Test
+    void repliesDoNotInterruptALongMessage() throws IOException {
+        assertTrue(ear.call("HELLO", 3).startsWith("{"));
+        assertEquals(">[subscribe, a, :1]", ear.call("SUBSCRIBE", "a"));
+        String text = "x".repeat(1 << 20);
+        int count = (int) Math.min(12, Subscriber.MOST_UNREAD >> 21);
+        for (int i = 0; i < count; i++) {
+            assertEquals(":1", mouth.call("PUBLISH", "a", text));
+            ear.send(RawClient.command("INCR", "k"));
+        }
+        int replies = 0;
+        for (int i = 0; i < 2 * count; i++) {
+            String next = ear.read();
+            assertTrue(next.equals(next.startsWith(":") ? ":" + ++replies : ">[message, a, " + text + "]"));
+        }
+        assertEquals(count, replies);
+        assertEquals(":1", mouth.call("PUBLISH", "a", "last"));
+        assertEquals(">[message, a, last]", ear.read());
+        assertEquals("+PONG", ear.call("PING"));
+    }
+
     private static String read(RawClient client) {
         try {
             return client.read();
