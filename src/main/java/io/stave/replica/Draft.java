@@ -33,6 +33,9 @@ public final class Draft extends Round implements Procedure.Data {
     private static final long MOST_WRITTEN =
             Math.min(Round.MOST_WRITTEN, Runtime.getRuntime().maxMemory() / 16);
 
+    /** The approximate size of the objects that are kept for a key that was read, or for a command that wrote. */
+    private static final int ENTRY_OVERHEAD = 128;
+
     private final ReplicaState state;
 
     /** What the store had; null in it for a key that it did not have. What was read once stays so. */
@@ -43,6 +46,7 @@ public final class Draft extends Round implements Procedure.Data {
     private final List<Runnable> afterwards = new ArrayList<>();
     private long bytesAfterwards;
     private long bytesFound;
+    private long bytesOfKeys;
     private int expiries;
 
     // Where the procedure began that runs now.
@@ -137,7 +141,8 @@ public final class Draft extends Round implements Procedure.Data {
 
     @Override
     public long bytesHeld() {
-        return bytesFound + bytes() + bytesAfterwards;
+        long entries = (long) found.size() + changes.size();
+        return bytesFound + bytesOfKeys + entries * ENTRY_OVERHEAD + bytes() + bytesAfterwards;
     }
 
     @Override
@@ -158,6 +163,7 @@ public final class Draft extends Round implements Procedure.Data {
                     Reason.VALUE_TOO_LONG, "a script may read " + MOST_READ + " bytes of values, and this is more");
         }
         found.put(key, value);
+        bytesOfKeys += key.stored().length;
         requirements.add(new Requirement(
                 key, value == null || value.hasExpired(now) ? Condition.ABSENT : Condition.version(value.version())));
         return value;

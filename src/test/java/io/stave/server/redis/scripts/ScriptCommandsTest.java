@@ -151,6 +151,13 @@ class ScriptCommandsTest {
         assertEquals("1", client.call("GET", "a"));
     }
 
+    /** The server remembers every key that was read, in order to check at the end that it has not changed. */
+    @Test
+    void absentKeysThatAScriptReadsCountTowardsItsMemory() throws IOException {
+        String reply = eval("local k = ('k'):rep(300):rep(100) for i = 1, 10000 do redis.call('get', k .. i) end");
+        assertTrue(reply.contains("bytes of memory; nothing was written"), reply);
+    }
+
     @Test
     void aScriptCanBeEndedAndHoldsUpNobody() throws IOException {
         try (RawClient other = new RawClient(server.redisPort())) {
