@@ -145,7 +145,7 @@ public final class StoreComponents {
                 space::makeRoomForManifest,
                 new ChangeRetention(
                         options.keepChanges(), clock, recovered.manifest().kept(), recovered.nextSequence() - 1));
-        manifestEditor.beginEpoch(epochId(), recovered.nextSequence() - 1);
+        manifestEditor.beginEpoch(epochId(inline, recovered.manifest().generation()), recovered.nextSequence() - 1);
         ReadLatency latency = new ReadLatency();
         ReadContext reading = new ReadContext(
                 directory,
@@ -212,9 +212,14 @@ public final class StoreComponents {
         this.statsFile = new StatsFile(directory, this::stats, space::roomForAdvice, health, inline);
     }
 
-    /** It only has to differ between copies of a store, and a {@code SecureRandom} would slow down each open. */
-    private static long epochId() {
-        return ThreadLocalRandom.current().nextLong() ^ System.nanoTime();
+    /**
+     * The id only has to differ between copies of a store, and a {@code SecureRandom} would slow down each open. An
+     * inline store must repeat a run byte for byte, so there it depends on the store's clock.
+     */
+    private long epochId(boolean inline, long generation) {
+        return inline
+                ? (generation << 48) ^ clock.now()
+                : ThreadLocalRandom.current().nextLong() ^ System.nanoTime();
     }
 
     /** Removes expired keys; returns the nanoseconds after which to do so again. */

@@ -12,6 +12,12 @@ import java.util.List;
  */
 public record KeptChanges(long from, long followed, List<Mark> marks) {
 
+    /** The time of {@code followed} for a store without followers. */
+    public static final long NEVER = Long.MIN_VALUE;
+
+    /** The state of a new store. */
+    public static final KeptChanges NOTHING_DROPPED = new KeptChanges(0, NEVER, List.of());
+
     /** At {@code time}, in epoch milliseconds, all records up to {@code sequence} had been written, and no others. */
     public record Mark(long time, long sequence) {}
 

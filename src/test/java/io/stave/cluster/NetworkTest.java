@@ -561,7 +561,10 @@ public class NetworkTest {
     @Test
     void otherMessagesAreNotEvenWritten() throws Exception {
         try (Network client = new Network(NODE)) {
-            assertThrows(IllegalArgumentException.class, () -> ask(client, BoolValue.of(true)));
+            // A call that has to wait for the version check of a new connection fails through its callback.
+            Exception failure = assertThrows(Exception.class, () -> ask(client, BoolValue.of(true)));
+            Throwable cause = failure instanceof ExecutionException ? failure.getCause() : failure;
+            assertEquals(IllegalArgumentException.class, cause.getClass());
         }
     }
 }

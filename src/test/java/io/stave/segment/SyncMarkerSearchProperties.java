@@ -2,7 +2,6 @@ package io.stave.segment;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
-import io.stave.io.FileWindow;
 import io.stave.io.StoreId;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -49,8 +48,8 @@ class SyncMarkerSearchProperties {
     }
 
     @Example
-    void searchBeforeZerosGivesUpBehindAWindowOfThem() throws IOException {
-        int window = FileWindow.CAPACITY;
+    void searchBeforeZerosGivesUpAfterAMebibyteOfThem() throws IOException {
+        int window = 1024 * 1024;
         SegmentImage image = new SegmentImage().put("a", "1");
         int first = image.end();
         image.syncMarker(first).raw(new byte[window - 500]).syncMarker(first + 1);

@@ -21,6 +21,7 @@ import io.stave.io.StoreId;
 import io.stave.keydir.KeyHash;
 import io.stave.keydir.Keydir;
 import io.stave.keydir.KeydirMaker;
+import io.stave.manifest.KeptChanges;
 import io.stave.manifest.ListedSegment;
 import io.stave.manifest.Manifest;
 import io.stave.manifest.ManifestFile;
@@ -108,7 +109,7 @@ public final class Recovery {
         boolean created = !directory.exists(ManifestFile.NAME);
         if (created) {
             StoreFiles.refuseOrphans(directory);
-            install(Manifest.first(StoreId.random(), StoreSecret.random()));
+            install(Manifest.first(StoreId.random(), StoreSecret.random()).withKept(KeptChanges.NOTHING_DROPPED));
         }
         Manifest manifest = ManifestFile.read(directory);
         KeyHash hash = new KeyHash(manifest.secret().first(), manifest.secret().second());

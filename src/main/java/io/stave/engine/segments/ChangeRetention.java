@@ -25,7 +25,7 @@ public final class ChangeRetention {
     /** This part of that time lies between two notes. */
     private static final int PARTS = 24;
 
-    private static final long NEVER = Long.MIN_VALUE;
+    private static final long NEVER = KeptChanges.NEVER;
 
     /** A clock that was set back counts after this time. */
     private static final long BELIEVED_NANOS = TimeUnit.HOURS.toNanos(1);

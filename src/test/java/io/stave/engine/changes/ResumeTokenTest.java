@@ -18,6 +18,7 @@ import io.stave.engine.Inside;
 import io.stave.engine.ReadOnlyEngine;
 import io.stave.engine.model.SimulatedProcess;
 import io.stave.engine.support.QuietLog;
+import io.stave.engine.support.TestClock;
 import io.stave.io.CrashState;
 import io.stave.io.SimulatedDirectory;
 import io.stave.manifest.History;
@@ -36,11 +37,15 @@ import org.junit.jupiter.params.provider.ValueSource;
 class ResumeTokenTest {
 
     private static final byte[] ALL = {};
-    private static final Options OPTIONS =
-            Options.defaults().segmentLength(4096).mergePolicy(MergePolicy.manual());
+
+    private final TestClock clock = new TestClock(1L << 40);
+    private final Options options = Options.defaults()
+            .segmentLength(4096)
+            .mergePolicy(MergePolicy.manual())
+            .clock(clock);
 
     private SimulatedDirectory disk = new SimulatedDirectory();
-    private Stave store = Engine.open(disk, OPTIONS, true);
+    private Stave store = Engine.open(disk, options, true);
 
     @AfterEach
     void close() {
@@ -65,8 +70,9 @@ class ResumeTokenTest {
 
     private void open(SimulatedDirectory next) {
         store.close();
+        clock.advance(1); // gives the opening an epoch id of its own
         disk = next;
-        store = Engine.open(disk, OPTIONS, true);
+        store = Engine.open(disk, options, true);
     }
 
     private String tokenAfter(int changes) {
@@ -114,7 +120,7 @@ class ResumeTokenTest {
         put("x", "y");
         assertThrows(ChangesLostException.class, () -> resume(store, undone));
         assertEquals(List.of("x", "y"), resume(store, shared));
-        try (ReadOnlyStave reader = ReadOnlyEngine.open(new SimulatedProcess(disk), OPTIONS, true)) {
+        try (ReadOnlyStave reader = ReadOnlyEngine.open(new SimulatedProcess(disk), options, true)) {
             Inside.periodicSync(store).mark();
             reader.refresh();
             assertThrows(ChangesLostException.class, () -> resume(reader, undone));

@@ -85,7 +85,7 @@ final class RecoveryScripts {
         MergeScripts.all(life);
         life.put(1, 60);
         life.delete(2);
-        life.crashInMerge(24, CrashState.everything());
+        life.crashInMerge(27, CrashState.everything());
         goOn(life);
     }
 
