@@ -38,6 +38,10 @@ class DowngradeTest extends TestNodes {
     @Test
     void downgradedNodeIsRefusedUntilItIsUpgraded() throws Exception {
         grow(3);
+        until(() -> nodes.get(0).members().stream()
+                        .filter(state -> state.participation() == Participation.ACTIVE)
+                        .count()
+                == 3);
         until(() -> nodes.stream()
                 .allMatch(node -> node.shards().home().context().node().forms().has(Forms.LATEST)));
         PeerId name = nodes.get(2).member().self();

@@ -43,6 +43,10 @@ class EnumerationTest {
         Recording one = workload.record(3);
         Recording two = workload.record(3);
         assertEquals(show(one), show(two));
+        if (Set.of(Workload.RECOVER_CUT_IN_FRONT, Workload.RECOVER_UNSEALED, Workload.RECOVER_KILLED_UNSEALED)
+                .contains(workload)) {
+            return; // these open a store with background threads, whose MANIFEST has a random epoch id
+        }
         Replay first = one.replay();
         Replay second = two.replay();
         for (int point = 0; point <= one.end(); point++) {
