@@ -17,6 +17,7 @@ import java.util.zip.CRC32C;
  */
 record ResumeToken(StoreId store, long epoch, long witness, long position, long version, long baseline) {
 
+    private static final Base64.Encoder ENCODER = Base64.getUrlEncoder().withoutPadding();
     private static final byte FORMAT = 16;
     private static final int CHECKED_LENGTH = 1 + StoreId.LENGTH + 5 * Long.BYTES;
     private static final int LENGTH = CHECKED_LENGTH + Integer.BYTES;
@@ -27,7 +28,7 @@ record ResumeToken(StoreId store, long epoch, long witness, long position, long 
         bytes.putLong(store.high()).putLong(store.low()).putLong(epoch);
         bytes.putLong(witness).putLong(position).putLong(version).putLong(baseline);
         bytes.putInt(checksum(bytes));
-        return Base64.getUrlEncoder().withoutPadding().encodeToString(bytes.array());
+        return ENCODER.encodeToString(bytes.array());
     }
 
     /** Throws {@link IllegalArgumentException} unless {@link #encode} has returned the text. */
@@ -42,7 +43,12 @@ record ResumeToken(StoreId store, long epoch, long witness, long position, long 
         } catch (IllegalArgumentException e) {
             throw new IllegalArgumentException("not a resume token: it is not URL-safe Base64", e);
         }
-        if (bytes.limit() != LENGTH || bytes.get() != FORMAT || bytes.getInt(CHECKED_LENGTH) != checksum(bytes)) {
+        // The decoder ignores the unused bits of the last character.
+        boolean canonical = ENCODER.encodeToString(bytes.array()).equals(text);
+        if (!canonical
+                || bytes.limit() != LENGTH
+                || bytes.get() != FORMAT
+                || bytes.getInt(CHECKED_LENGTH) != checksum(bytes)) {
             throw new IllegalArgumentException("not a resume token: its format or checksum is wrong");
         }
         return new ResumeToken(

@@ -193,10 +193,12 @@ class ResumeTokenTest {
     @Test
     void alteredTextIsNoToken() {
         String token = tokenAfter(0);
+        String unusedBits = token.substring(0, token.length() - 1) + (char) (token.charAt(token.length() - 1) + 1);
+        assertThrows(IllegalArgumentException.class, () -> resume(store, unusedBits));
         Random random = new Random(1);
         for (int i = 0; i < 2000; i++) {
             char[] text = token.toCharArray();
-            int at = random.nextInt(text.length - 1); // the last character has unused bits
+            int at = random.nextInt(text.length);
             text[at] = (char) ((text[at] + 1 + random.nextInt(255)) % 256);
             assertThrows(IllegalArgumentException.class, () -> resume(store, new String(text)));
             assertThrows(IllegalArgumentException.class, () -> resume(store, token.substring(0, at)));
