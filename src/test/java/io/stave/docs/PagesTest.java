@@ -55,9 +55,9 @@ class PagesTest {
             "java.util.zip",
             "org.jspecify.annotations");
 
-    /** HTTP headers, types of other libraries, and types newer than the oldest JDK these tests run on. */
+    /** Headers of HTTP, an annotation of Spring, and types younger than the oldest JDK these tests run on. */
     private static final Set<String> FOREIGN =
-            Set.of("Cacheable", "ETag", "Bearer", "Allow", "Host", "Origin", "Arena", "MemorySegment", "RMapCache");
+            Set.of("Cacheable", "ETag", "Bearer", "Allow", "Host", "Origin", "Arena", "MemorySegment");
 
     /** In the name of a file, or as a dependency. */
     private static final Pattern VERSION = Pattern.compile(

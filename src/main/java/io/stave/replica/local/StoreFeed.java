@@ -103,16 +103,9 @@ final class StoreFeed implements Watchers.Source, AutoCloseable {
      */
     private ChangedKeys readValues(ChangedKeys.Query query, String after) {
         byte[] prefix = Key.of(query.namespace(), query.prefix()).stored();
-        Changed found;
-        try {
-            store.get().sync(); // else what a list has shown might not be among the changes yet
-            Position from = Position.decode(after, StoreCursors.id(store.get()));
-            found = read(readersOfValues, from, prefix, query.limit(), query.valueBytes());
-        } catch (ChangesLostException | IllegalArgumentException e) {
-            throw e;
-        } catch (RuntimeException e) {
-            throw ServiceException.refusal(e);
-        }
+        store.get().sync(); // else what a list has shown might not be among the changes yet
+        Position from = Position.decode(after, StoreCursors.id(store.get()));
+        Changed found = read(readersOfValues, from, prefix, query.limit(), query.valueBytes());
         int prefixLength = query.namespace().prefix().length;
         return new ChangedKeys(
                 found.changes().stream()
@@ -280,7 +273,7 @@ final class StoreFeed implements Watchers.Source, AutoCloseable {
         long looked = System.nanoTime();
         Change next = null;
         while (isWanted()) {
-            // The cursor's version advances only when it runs out of changes, so find that out before blocking.
+            // The cursor's version reaches the head only when it runs out of changes, so find that out before blocking.
             next = changes.next(next == null && found.isEmpty() ? TICK : Duration.ZERO);
             if (changes.version() > told) {
                 watchers.tell(Slots.ALL, told, found, changes.version(), changes.version());

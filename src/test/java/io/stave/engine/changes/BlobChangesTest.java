@@ -22,6 +22,7 @@ import io.stave.engine.ReadOnlyEngine;
 import io.stave.engine.model.SimulatedProcess;
 import io.stave.engine.support.QuietLog;
 import io.stave.engine.support.TestClock;
+import io.stave.io.ChildJvm;
 import io.stave.io.SimulatedDirectory;
 import java.io.IOException;
 import java.lang.ref.Reference;
@@ -129,17 +130,15 @@ class BlobChangesTest {
 
     @Test
     void blobLargerThanTheHeapIsReportedWithItsKey(@TempDir Path path) throws Exception {
-        Process child = new ProcessBuilder(
-                        Path.of(System.getProperty("java.home"), "bin", "java").toString(),
-                        "-Xmx32m",
-                        "-cp",
-                        System.getProperty("java.class.path"),
-                        SmallHeap.class.getName(),
-                        path.toString())
-                .redirectErrorStream(true)
-                .start();
-        String output = new String(child.getInputStream().readAllBytes());
-        assertEquals(0, child.waitFor(), output);
+        ChildJvm.Outcome child = ChildJvm.run(List.of(
+                ChildJvm.thisJava().resolve("bin/java").toString(),
+                "-Xmx32m",
+                "-cp",
+                System.getProperty("java.class.path"),
+                SmallHeap.class.getName(),
+                path.toString()));
+        String output = child.out() + child.err();
+        assertEquals(0, child.exit(), output);
         assertTrue(output.contains("too large: blob29, too large: blob40, last"), output);
     }
 
