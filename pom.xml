@@ -548,11 +548,7 @@
           <!-- Those who embed the library need neither command line nor server, nor have what those depend on. -->
           <excludes>
             <exclude>io/stave/cli/**</exclude>
-            <exclude>io/stave/backup/**</exclude>
-            <exclude>io/stave/cluster/**</exclude>
             <exclude>io/stave/server/**</exclude>
-            <exclude>io/stave/replica/**</exclude>
-            <exclude>io/stave/service/**</exclude>
             <exclude>META-INF/services/com.alipay.*</exclude>
             <exclude>META-INF/services/org.slf4j.*</exclude>
           </excludes>
@@ -624,11 +620,7 @@
         <configuration>
           <excludes>
             <exclude>io/stave/cli/**</exclude>
-            <exclude>io/stave/backup/**</exclude>
-            <exclude>io/stave/cluster/**</exclude>
             <exclude>io/stave/server/**</exclude>
-            <exclude>io/stave/replica/**</exclude>
-            <exclude>io/stave/service/**</exclude>
           </excludes>
         </configuration>
         <executions>
@@ -1188,9 +1180,9 @@
               <failOnWarnings>true</failOnWarnings>
               <quiet>true</quiet>
               <sourceFileExcludes>
-                <sourceFileExclude>io/stave/backup/**</sourceFileExclude>
-                <sourceFileExclude>io/stave/cluster/**</sourceFileExclude>
-                <sourceFileExclude>io/stave/replica/**</sourceFileExclude>
+                <sourceFileExclude>io/stave/server/backup/**</sourceFileExclude>
+                <sourceFileExclude>io/stave/server/cluster/**</sourceFileExclude>
+                <sourceFileExclude>io/stave/server/replica/**</sourceFileExclude>
               </sourceFileExcludes>
               <!-- As for the compiler. -->
               <additionalOptions>--add-reads io.stave=ALL-UNNAMED</additionalOptions>

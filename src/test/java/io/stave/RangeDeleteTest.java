@@ -7,9 +7,9 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 
 import io.stave.engine.Engine;
+import io.stave.engine.io.CrashState;
+import io.stave.engine.io.SimulatedDirectory;
 import io.stave.engine.support.Silence;
-import io.stave.io.CrashState;
-import io.stave.io.SimulatedDirectory;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;

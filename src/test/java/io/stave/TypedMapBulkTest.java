@@ -6,9 +6,9 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.stave.engine.Engine;
+import io.stave.engine.io.CrashState;
+import io.stave.engine.io.SimulatedDirectory;
 import io.stave.engine.support.Silence;
-import io.stave.io.CrashState;
-import io.stave.io.SimulatedDirectory;
 import java.util.Arrays;
 import java.util.HashMap;
 import java.util.List;

@@ -6,9 +6,9 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.stave.Durability;
-import io.stave.backup.Restoration;
-import io.stave.backup.S3Server;
 import io.stave.server.Main;
+import io.stave.server.backup.Restoration;
+import io.stave.server.backup.S3Server;
 import io.stave.server.run.Server;
 import io.stave.server.run.TestServer;
 import java.net.URI;

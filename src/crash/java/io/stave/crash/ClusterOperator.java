@@ -1,10 +1,10 @@
 package io.stave.crash;
 
-import io.stave.cluster.ClusterClient;
-import io.stave.cluster.node.NodeDirectory;
 import io.stave.crash.TestCluster.Deed;
-import io.stave.service.MemberState;
-import io.stave.service.ServiceException;
+import io.stave.server.cluster.ClusterClient;
+import io.stave.server.cluster.node.NodeDirectory;
+import io.stave.server.service.MemberState;
+import io.stave.server.service.ServiceException;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;

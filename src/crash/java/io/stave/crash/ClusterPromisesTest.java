@@ -12,7 +12,7 @@ import io.stave.crash.KeyHistory.Operation;
 import io.stave.crash.PlainWrites.Fate;
 import io.stave.crash.ServerConnection.Answer;
 import io.stave.crash.ServerConnection.Request;
-import io.stave.service.Value;
+import io.stave.server.service.Value;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.nio.file.Files;

@@ -1,10 +1,10 @@
 package io.stave.crash;
 
-import io.stave.cluster.ClusterClient;
-import io.stave.cluster.node.HandOffStore.Item;
 import io.stave.crash.ServerConnection.Answer;
 import io.stave.crash.ServerConnection.Request;
-import io.stave.service.ServiceException;
+import io.stave.server.cluster.ClusterClient;
+import io.stave.server.cluster.node.HandOffStore.Item;
+import io.stave.server.service.ServiceException;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.util.HashSet;

@@ -2,7 +2,7 @@ package io.stave.crash;
 
 import static io.stave.crash.TestCluster.NOBODY;
 
-import io.stave.service.ServiceException;
+import io.stave.server.service.ServiceException;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

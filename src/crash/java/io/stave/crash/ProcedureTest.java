@@ -2,7 +2,7 @@ package io.stave.crash;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
-import io.stave.server.ClusterCommand;
+import io.stave.server.commands.ClusterCommand;
 import java.util.Arrays;
 import java.util.Set;
 import java.util.TreeSet;

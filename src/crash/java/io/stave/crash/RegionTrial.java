@@ -1,12 +1,12 @@
 package io.stave.crash;
 
-import io.stave.cluster.ClusterClient;
-import io.stave.cluster.Founding;
-import io.stave.cluster.node.NodeDirectory;
 import io.stave.crash.ServerConnection.Answer;
 import io.stave.server.Main;
-import io.stave.service.MemberState;
-import io.stave.service.ServiceException;
+import io.stave.server.cluster.ClusterClient;
+import io.stave.server.cluster.Founding;
+import io.stave.server.cluster.node.NodeDirectory;
+import io.stave.server.service.MemberState;
+import io.stave.server.service.ServiceException;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.nio.file.Files;

@@ -1,11 +1,11 @@
 package io.stave.crash;
 
-import io.stave.cluster.ClusterClient;
-import io.stave.cluster.group.GroupContext;
-import io.stave.cluster.node.NodeDirectory;
-import io.stave.replica.Replica;
-import io.stave.service.ServiceException;
-import io.stave.service.ShardInfo;
+import io.stave.server.cluster.ClusterClient;
+import io.stave.server.cluster.group.GroupContext;
+import io.stave.server.cluster.node.NodeDirectory;
+import io.stave.server.replica.Replica;
+import io.stave.server.service.ServiceException;
+import io.stave.server.service.ShardInfo;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

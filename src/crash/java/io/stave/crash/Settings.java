@@ -2,7 +2,7 @@ package io.stave.crash;
 
 import io.stave.Durability;
 import io.stave.Options;
-import io.stave.blob.BlobReference;
+import io.stave.engine.format.blob.BlobReference;
 import java.nio.file.Path;
 import java.util.HashMap;
 import java.util.List;

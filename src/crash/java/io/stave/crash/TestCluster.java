@@ -1,13 +1,13 @@
 package io.stave.crash;
 
-import io.stave.cluster.ClusterClient;
-import io.stave.cluster.Founding;
-import io.stave.cluster.node.NodeDirectory;
 import io.stave.server.Main;
-import io.stave.server.common.Access;
-import io.stave.server.common.Grant;
-import io.stave.server.common.Grant.Right;
-import io.stave.service.ServiceException;
+import io.stave.server.cluster.ClusterClient;
+import io.stave.server.cluster.Founding;
+import io.stave.server.cluster.node.NodeDirectory;
+import io.stave.server.service.ServiceException;
+import io.stave.server.util.Access;
+import io.stave.server.util.Grant;
+import io.stave.server.util.Grant.Right;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.nio.charset.StandardCharsets;

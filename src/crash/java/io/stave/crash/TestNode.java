@@ -1,7 +1,7 @@
 package io.stave.crash;
 
-import io.stave.cluster.node.NodeDirectory;
-import io.stave.cluster.node.NodeFile;
+import io.stave.server.cluster.node.NodeDirectory;
+import io.stave.server.cluster.node.NodeFile;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;

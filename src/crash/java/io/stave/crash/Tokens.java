@@ -2,9 +2,9 @@ package io.stave.crash;
 
 import io.stave.crash.ServerConnection.Request;
 import io.stave.crash.TestCluster.Deed;
-import io.stave.server.common.Access;
-import io.stave.server.common.Grant;
-import io.stave.server.common.Grant.Right;
+import io.stave.server.util.Access;
+import io.stave.server.util.Grant;
+import io.stave.server.util.Grant.Right;
 import java.io.IOException;
 import java.util.List;
 import java.util.Map;

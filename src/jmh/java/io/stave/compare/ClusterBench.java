@@ -1,10 +1,10 @@
 package io.stave.compare;
 
 import com.google.protobuf.ByteString;
-import io.stave.cluster.ClusterClient;
-import io.stave.cluster.Founding;
-import io.stave.service.MemberState;
-import io.stave.service.ServiceException;
+import io.stave.server.cluster.ClusterClient;
+import io.stave.server.cluster.Founding;
+import io.stave.server.service.MemberState;
+import io.stave.server.service.ServiceException;
 import io.vertx.core.Future;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;

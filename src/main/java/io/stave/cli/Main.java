@@ -23,7 +23,7 @@ import io.stave.cli.terminal.Terminal;
 import io.stave.cli.terminal.Text;
 import io.stave.cli.tour.TourCommand;
 import io.stave.cli.watch.WatchCommand;
-import io.stave.io.FileErrors;
+import io.stave.engine.io.FileErrors;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.io.StringWriter;

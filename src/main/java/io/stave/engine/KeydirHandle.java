@@ -3,11 +3,11 @@ package io.stave.engine;
 import io.stave.Keydir;
 import io.stave.KeydirUnavailableException;
 import io.stave.engine.common.KeydirMemory;
-import io.stave.io.StoreDirectory;
-import io.stave.keydir.CompactMaker;
-import io.stave.keydir.KeydirMaker;
-import io.stave.keydir.chronicle.ChronicleMaker;
-import io.stave.keydir.chronicle.ChronicleRequirements;
+import io.stave.engine.io.StoreDirectory;
+import io.stave.engine.keydir.CompactMaker;
+import io.stave.engine.keydir.KeydirMaker;
+import io.stave.engine.keydir.chronicle.ChronicleMaker;
+import io.stave.engine.keydir.chronicle.ChronicleRequirements;
 import java.util.function.Consumer;
 
 /**

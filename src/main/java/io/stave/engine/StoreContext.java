@@ -4,9 +4,9 @@ import io.stave.Options;
 import io.stave.engine.common.BackgroundErrorHandler;
 import io.stave.engine.common.EventDispatcher;
 import io.stave.engine.common.StoreLog;
+import io.stave.engine.io.StoreDirectory;
 import io.stave.engine.segments.ReaderEpoch;
 import io.stave.engine.segments.Reclaimer;
-import io.stave.io.StoreDirectory;
 
 /**
  * What a store has before it is recovered.

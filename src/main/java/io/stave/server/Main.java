@@ -1,6 +1,11 @@
 package io.stave.server;
 
-import io.stave.cluster.AddressCache;
+import io.stave.server.cluster.AddressCache;
+import io.stave.server.commands.BackupCommand;
+import io.stave.server.commands.ClusterCommand;
+import io.stave.server.commands.FollowCommand;
+import io.stave.server.commands.ServeCommand;
+import io.stave.server.commands.TokenCommand;
 import io.stave.server.migrate.RedisImportCommand;
 import java.util.LinkedHashMap;
 import java.util.Map;
@@ -36,7 +41,8 @@ public final class Main {
         io.stave.cli.Main.main(arguments, commands);
     }
 
-    static void prepareLog(Properties system) {
+    /** Sets the logging defaults of a server, unless the operator has set them. */
+    public static void prepareLog(Properties system) {
         system.putIfAbsent("java.util.logging.SimpleFormatter.format", LOG_FORMAT);
         // Without it Netty looks for a network card, and warns if a container has none; we have no use for the name.
         system.putIfAbsent("io.netty.machineId", "02:00:00:00:00:01");

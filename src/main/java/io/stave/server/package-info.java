@@ -1,4 +1,4 @@
-/** The program {@code stave} with its server: the commands that start it, look after it and speak to it. */
+/** The server and the cluster, built on the library. None of this is in the library jar. */
 @NullMarked
 package io.stave.server;
 

@@ -10,7 +10,7 @@ import io.stave.Options;
 import io.stave.Stave;
 import io.stave.WriteOptions;
 import io.stave.cli.terminal.Style;
-import io.stave.replica.local.LocalStore;
+import io.stave.server.replica.local.LocalStore;
 import java.io.IOException;
 import java.io.RandomAccessFile;
 import java.nio.charset.StandardCharsets;

@@ -6,10 +6,10 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 
 import io.stave.Options;
 import io.stave.Stave;
+import io.stave.engine.io.CrashState;
+import io.stave.engine.io.SimulatedDirectory;
 import io.stave.engine.support.GateDirectory;
 import io.stave.engine.support.GateDirectory.Act;
-import io.stave.io.CrashState;
-import io.stave.io.SimulatedDirectory;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 

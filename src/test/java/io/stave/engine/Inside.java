@@ -3,9 +3,9 @@ package io.stave.engine;
 import io.stave.CheckpointReport;
 import io.stave.Stave;
 import io.stave.engine.changes.StoreChanges;
+import io.stave.engine.io.StoreDirectory;
 import io.stave.engine.log.PeriodicSync;
 import io.stave.engine.merge.BackgroundMerge;
-import io.stave.io.StoreDirectory;
 import java.util.function.LongSupplier;
 
 /** Reaches into an open store, for what no caller can do. */

@@ -10,8 +10,8 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.stave.Stave;
 import io.stave.StoreFailedException;
+import io.stave.engine.io.LockLostException;
 import io.stave.engine.support.QuietLog;
-import io.stave.io.LockLostException;
 import java.io.IOException;
 import java.nio.file.DirectoryNotEmptyException;
 import java.nio.file.Files;

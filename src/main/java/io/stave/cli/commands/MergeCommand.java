@@ -14,7 +14,7 @@ import io.stave.cli.terminal.Style;
 import io.stave.cli.terminal.Table;
 import io.stave.cli.terminal.Terminal;
 import io.stave.cli.terminal.Units;
-import io.stave.segment.SegmentNames;
+import io.stave.engine.format.segment.SegmentNames;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;

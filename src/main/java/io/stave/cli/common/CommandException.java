@@ -1,6 +1,6 @@
 package io.stave.cli.common;
 
-import io.stave.io.FileErrors;
+import io.stave.engine.io.FileErrors;
 import java.io.IOException;
 
 /** A command cannot do what it was asked to, for a reason that the message says. */

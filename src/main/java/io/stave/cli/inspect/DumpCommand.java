@@ -11,7 +11,7 @@ import io.stave.cli.terminal.ReportPrinter;
 import io.stave.cli.terminal.Style;
 import io.stave.cli.terminal.Terminal;
 import io.stave.cli.terminal.Text;
-import io.stave.manifest.ListedSegment;
+import io.stave.engine.format.manifest.ListedSegment;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Instant;

@@ -1,10 +1,10 @@
 package io.stave.cli.inspect;
 
 import io.stave.cli.terminal.Terminal;
-import io.stave.hint.BadHintException;
-import io.stave.hint.HintCursor;
-import io.stave.hint.HintReader;
-import io.stave.hint.HintWalk;
+import io.stave.engine.format.hint.BadHintException;
+import io.stave.engine.format.hint.HintCursor;
+import io.stave.engine.format.hint.HintReader;
+import io.stave.engine.format.hint.HintWalk;
 import java.util.List;
 import java.util.function.Consumer;
 import picocli.CommandLine.Command;

@@ -1,8 +1,8 @@
 package io.stave.cli.inspect;
 
-import io.stave.hint.HintHeader;
-import io.stave.manifest.ListedSegment;
-import io.stave.segment.SegmentNames;
+import io.stave.engine.format.hint.HintHeader;
+import io.stave.engine.format.manifest.ListedSegment;
+import io.stave.engine.format.segment.SegmentNames;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 

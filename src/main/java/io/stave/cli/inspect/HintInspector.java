@@ -1,15 +1,15 @@
 package io.stave.cli.inspect;
 
-import io.stave.hint.BadHintException;
-import io.stave.hint.HintCursor;
-import io.stave.hint.HintHeader;
-import io.stave.hint.HintReader;
-import io.stave.hint.HintWalk;
-import io.stave.hint.KeyFilter;
-import io.stave.hint.SortedHint;
-import io.stave.io.ReadableFile;
-import io.stave.manifest.ListedSegment;
-import io.stave.segment.SegmentNames;
+import io.stave.engine.format.hint.BadHintException;
+import io.stave.engine.format.hint.HintCursor;
+import io.stave.engine.format.hint.HintHeader;
+import io.stave.engine.format.hint.HintReader;
+import io.stave.engine.format.hint.HintWalk;
+import io.stave.engine.format.hint.KeyFilter;
+import io.stave.engine.format.hint.SortedHint;
+import io.stave.engine.format.manifest.ListedSegment;
+import io.stave.engine.format.segment.SegmentNames;
+import io.stave.engine.io.ReadableFile;
 import java.io.IOException;
 import java.nio.file.NoSuchFileException;
 import java.util.ArrayList;

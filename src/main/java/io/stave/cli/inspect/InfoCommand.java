@@ -12,7 +12,7 @@ import io.stave.cli.terminal.Table;
 import io.stave.cli.terminal.Terminal;
 import io.stave.cli.terminal.Text;
 import io.stave.cli.terminal.Units;
-import io.stave.segment.SegmentNames;
+import io.stave.engine.format.segment.SegmentNames;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.Comparator;

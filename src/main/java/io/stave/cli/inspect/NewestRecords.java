@@ -1,15 +1,15 @@
 package io.stave.cli.inspect;
 
-import io.stave.io.Mapping;
-import io.stave.io.StoreDirectory;
-import io.stave.keydir.CompactFeed;
-import io.stave.keydir.CompactFiller;
-import io.stave.keydir.CompactKeydir;
-import io.stave.keydir.Fingerprint;
-import io.stave.keydir.KeyHash;
-import io.stave.keydir.Location;
-import io.stave.keydir.TableMemory;
-import io.stave.manifest.Manifest;
+import io.stave.engine.format.manifest.Manifest;
+import io.stave.engine.io.Mapping;
+import io.stave.engine.io.StoreDirectory;
+import io.stave.engine.keydir.CompactFeed;
+import io.stave.engine.keydir.CompactFiller;
+import io.stave.engine.keydir.CompactKeydir;
+import io.stave.engine.keydir.Fingerprint;
+import io.stave.engine.keydir.KeyHash;
+import io.stave.engine.keydir.Location;
+import io.stave.engine.keydir.TableMemory;
 import java.nio.ByteBuffer;
 import java.util.IdentityHashMap;
 import java.util.Map;

@@ -1,7 +1,7 @@
 package io.stave.cli.inspect;
 
-import io.stave.io.ReadOnlyDirectory;
-import io.stave.io.StoreDirectory;
+import io.stave.engine.io.ReadOnlyDirectory;
+import io.stave.engine.io.StoreDirectory;
 import java.io.IOException;
 import java.io.Reader;
 import java.nio.file.Files;

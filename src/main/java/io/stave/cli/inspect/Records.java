@@ -4,9 +4,9 @@ import io.stave.cli.common.Json.OmitIfNull;
 import io.stave.cli.inspect.Histogram.Bucket;
 import io.stave.cli.terminal.ReportPrinter;
 import io.stave.cli.terminal.Units;
-import io.stave.hint.HintCursor;
-import io.stave.segment.RecordCursor;
-import io.stave.segment.RecordFormat;
+import io.stave.engine.format.hint.HintCursor;
+import io.stave.engine.format.segment.RecordCursor;
+import io.stave.engine.format.segment.RecordFormat;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 

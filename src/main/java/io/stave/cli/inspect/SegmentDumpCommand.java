@@ -1,8 +1,8 @@
 package io.stave.cli.inspect;
 
 import io.stave.cli.terminal.Terminal;
-import io.stave.segment.RecordCursor;
-import io.stave.segment.RecordFormat;
+import io.stave.engine.format.segment.RecordCursor;
+import io.stave.engine.format.segment.RecordFormat;
 import java.io.IOException;
 import java.util.function.Consumer;
 import picocli.CommandLine.Command;

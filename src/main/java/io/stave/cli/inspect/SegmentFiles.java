@@ -1,12 +1,12 @@
 package io.stave.cli.inspect;
 
-import io.stave.hint.BadHintException;
-import io.stave.hint.HintFile;
-import io.stave.hint.HintReader;
-import io.stave.io.ReadOnlyDirectory;
-import io.stave.io.StoreDirectory;
-import io.stave.manifest.ListedSegment;
-import io.stave.segment.SegmentNames;
+import io.stave.engine.format.hint.BadHintException;
+import io.stave.engine.format.hint.HintFile;
+import io.stave.engine.format.hint.HintReader;
+import io.stave.engine.format.manifest.ListedSegment;
+import io.stave.engine.format.segment.SegmentNames;
+import io.stave.engine.io.ReadOnlyDirectory;
+import io.stave.engine.io.StoreDirectory;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.Objects;

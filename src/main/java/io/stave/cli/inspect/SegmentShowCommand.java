@@ -5,7 +5,7 @@ import io.stave.cli.terminal.ReportPrinter;
 import io.stave.cli.terminal.Style;
 import io.stave.cli.terminal.Terminal;
 import io.stave.cli.terminal.Units;
-import io.stave.segment.SegmentNames;
+import io.stave.engine.format.segment.SegmentNames;
 import java.io.IOException;
 import picocli.CommandLine.Command;
 

@@ -2,8 +2,8 @@ package io.stave.cli.inspect;
 
 import io.stave.cli.common.ByteForm;
 import io.stave.cli.terminal.Progress;
-import io.stave.io.ReadableFile;
-import io.stave.manifest.ListedSegment;
+import io.stave.engine.format.manifest.ListedSegment;
+import io.stave.engine.io.ReadableFile;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Comparator;

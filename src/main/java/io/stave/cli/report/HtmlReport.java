@@ -7,7 +7,7 @@ import io.stave.cli.inspect.Anomaly;
 import io.stave.cli.inspect.Histogram;
 import io.stave.cli.inspect.StoreFindings;
 import io.stave.cli.terminal.Units;
-import io.stave.segment.SegmentNames;
+import io.stave.engine.format.segment.SegmentNames;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.InputStream;

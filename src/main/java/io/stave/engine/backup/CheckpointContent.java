@@ -1,7 +1,7 @@
 package io.stave.engine.backup;
 
-import io.stave.blob.BlobReference;
-import io.stave.manifest.ListedSegment;
+import io.stave.engine.format.blob.BlobReference;
+import io.stave.engine.format.manifest.ListedSegment;
 import java.util.Collection;
 import java.util.List;
 

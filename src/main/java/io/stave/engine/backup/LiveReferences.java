@@ -1,9 +1,9 @@
 package io.stave.engine.backup;
 
-import io.stave.blob.BlobReference;
-import io.stave.io.StoreDirectory;
-import io.stave.segment.RecordCursor;
-import io.stave.segment.RecordFormat;
+import io.stave.engine.format.blob.BlobReference;
+import io.stave.engine.format.segment.RecordCursor;
+import io.stave.engine.format.segment.RecordFormat;
+import io.stave.engine.io.StoreDirectory;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;

@@ -1,7 +1,7 @@
 package io.stave.engine.blob;
 
-import io.stave.blob.BlobReference;
 import io.stave.engine.common.ExpiryClock;
+import io.stave.engine.format.blob.BlobReference;
 import io.stave.engine.read.ReadPath;
 import io.stave.engine.write.PutExpiry;
 import io.stave.engine.write.Write;

@@ -2,9 +2,9 @@ package io.stave.engine.blob;
 
 import io.stave.BlobWriter;
 import io.stave.StoreClosedException;
-import io.stave.blob.BlobOutput;
-import io.stave.blob.BlobReference;
 import io.stave.engine.blob.BlobCommit.Condition;
+import io.stave.engine.format.blob.BlobOutput;
+import io.stave.engine.format.blob.BlobReference;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.nio.ByteBuffer;

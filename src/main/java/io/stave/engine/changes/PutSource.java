@@ -1,6 +1,6 @@
 package io.stave.engine.changes;
 
-import io.stave.manifest.History;
+import io.stave.engine.format.manifest.History;
 import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;

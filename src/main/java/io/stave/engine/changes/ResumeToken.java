@@ -1,6 +1,6 @@
 package io.stave.engine.changes;
 
-import io.stave.io.StoreId;
+import io.stave.engine.io.StoreId;
 import java.nio.ByteBuffer;
 import java.util.Base64;
 import java.util.zip.CRC32C;
@@ -9,7 +9,7 @@ import java.util.zip.CRC32C;
  * The state of a cursor, as {@link io.stave.Changes.Cursor#token()} returns it. Encoded in URL-safe Base64: u8 format,
  * the components in order as u64, and a CRC32C, so that a mistyped token cannot skip changes.
  *
- * @param epoch the id that the store's {@link io.stave.manifest.History} has for {@code witness}
+ * @param epoch the id that the store's {@link io.stave.engine.format.manifest.History} has for {@code witness}
  * @param witness the highest sequence that the follower's state depends on
  * @param position every change up to here was returned, or is superseded by a later one
  * @param version what {@link io.stave.Changes.Cursor#version()} returns

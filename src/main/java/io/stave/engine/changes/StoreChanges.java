@@ -4,11 +4,11 @@ import io.stave.Changes;
 import io.stave.ChangesLostException;
 import io.stave.engine.common.EventDispatcher;
 import io.stave.engine.common.ExpiryClock;
+import io.stave.engine.format.manifest.History;
+import io.stave.engine.io.StoreId;
+import io.stave.engine.keydir.KeyHash;
 import io.stave.engine.read.BlobFiles;
 import io.stave.engine.read.ReadPath;
-import io.stave.io.StoreId;
-import io.stave.keydir.KeyHash;
-import io.stave.manifest.History;
 import java.util.Objects;
 
 /** The changes of an open store, as {@link Changes} says. */

@@ -1,8 +1,8 @@
 package io.stave.engine.common;
 
 import io.stave.WriteOptions;
-import io.stave.io.RetainingClock;
-import io.stave.segment.RecordFormat;
+import io.stave.engine.format.segment.RecordFormat;
+import io.stave.engine.io.RetainingClock;
 import java.time.Clock;
 import java.time.Duration;
 import java.time.Instant;

@@ -3,14 +3,15 @@ package io.stave.engine.common;
 import io.stave.StaveException;
 import io.stave.StoreFullException;
 import io.stave.StoreIOException;
-import io.stave.io.FileErrors;
-import io.stave.io.ForceFailedException;
-import io.stave.io.LockLostException;
-import io.stave.io.NoSpaceException;
+import io.stave.engine.io.FileErrors;
+import io.stave.engine.io.ForceFailedException;
+import io.stave.engine.io.LockLostException;
+import io.stave.engine.io.NoSpaceException;
 import java.io.IOException;
 
 /**
- * Translates an {@link IOException} of the package {@code io.stave.io} into the exception for the caller of the store.
+ * Translates an {@link IOException} of the package {@code io.stave.engine.io} into the exception for the caller of the
+ * store.
  */
 public final class Failures {
 

@@ -1,7 +1,7 @@
 package io.stave.engine.common;
 
 import io.stave.Stave;
-import io.stave.keydir.Key;
+import io.stave.engine.keydir.Key;
 import java.nio.ByteBuffer;
 import java.util.Arrays;
 

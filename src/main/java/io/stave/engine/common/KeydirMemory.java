@@ -1,8 +1,8 @@
 package io.stave.engine.common;
 
-import io.stave.io.Mapping;
-import io.stave.io.StoreDirectory;
-import io.stave.keydir.TableMemory;
+import io.stave.engine.io.Mapping;
+import io.stave.engine.io.StoreDirectory;
+import io.stave.engine.keydir.TableMemory;
 import java.nio.ByteBuffer;
 import java.util.IdentityHashMap;
 import java.util.Map;

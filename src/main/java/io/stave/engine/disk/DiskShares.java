@@ -1,8 +1,8 @@
 package io.stave.engine.disk;
 
+import io.stave.engine.format.manifest.ManifestFile;
+import io.stave.engine.format.segment.Segment;
 import io.stave.engine.segments.LiveSegments;
-import io.stave.manifest.ManifestFile;
-import io.stave.segment.Segment;
 
 /**
  * The parts of the disk that are kept free, in bytes; {@link DiskSpace} says why.

@@ -1,9 +1,9 @@
 package io.stave.engine.disk;
 
-import io.stave.hint.HintFile;
-import io.stave.io.ReadableFile;
-import io.stave.io.StoreDirectory;
-import io.stave.segment.Segment;
+import io.stave.engine.format.hint.HintFile;
+import io.stave.engine.format.segment.Segment;
+import io.stave.engine.io.ReadableFile;
+import io.stave.engine.io.StoreDirectory;
 import java.io.IOException;
 import java.util.HashMap;
 import java.util.List;

@@ -1,10 +1,10 @@
 package io.stave.engine.disk;
 
 import io.stave.engine.common.StoreLog;
-import io.stave.io.ReadableFile;
-import io.stave.io.StoreDirectory;
-import io.stave.io.WritableFile;
-import io.stave.manifest.ManifestFile;
+import io.stave.engine.format.manifest.ManifestFile;
+import io.stave.engine.io.ReadableFile;
+import io.stave.engine.io.StoreDirectory;
+import io.stave.engine.io.WritableFile;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import org.jspecify.annotations.Nullable;

@@ -1,9 +1,9 @@
 package io.stave.engine.disk;
 
 import io.stave.MergePolicy;
+import io.stave.engine.format.segment.Segment;
+import io.stave.engine.io.PageCache;
 import io.stave.engine.segments.LiveSegments;
-import io.stave.io.PageCache;
-import io.stave.segment.Segment;
 
 /**
  * How long a new segment may get: as long as the options say, but no longer than a thirty-second of the store (or 4

@@ -1,12 +1,12 @@
 package io.stave.engine.log;
 
-import io.stave.blob.BlobReference;
+import io.stave.engine.format.blob.BlobReference;
+import io.stave.engine.format.hint.HintWriter;
+import io.stave.engine.format.segment.RecordFormat;
+import io.stave.engine.keydir.Key;
+import io.stave.engine.keydir.KeyRange;
+import io.stave.engine.keydir.Location;
 import io.stave.engine.segments.Overlay;
-import io.stave.hint.HintWriter;
-import io.stave.keydir.Key;
-import io.stave.keydir.KeyRange;
-import io.stave.keydir.Location;
-import io.stave.segment.RecordFormat;
 import java.lang.ref.WeakReference;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;

@@ -1,9 +1,9 @@
 package io.stave.engine.log;
 
 import io.stave.engine.common.KeyBytes;
-import io.stave.keydir.Fingerprint;
-import io.stave.keydir.Location;
-import io.stave.segment.RecordFormat;
+import io.stave.engine.format.segment.RecordFormat;
+import io.stave.engine.keydir.Fingerprint;
+import io.stave.engine.keydir.Location;
 import java.nio.ByteBuffer;
 import org.jspecify.annotations.Nullable;
 

@@ -8,14 +8,14 @@ import io.stave.engine.common.ExpiryClock;
 import io.stave.engine.common.Worker;
 import io.stave.engine.disk.DiskSpace;
 import io.stave.engine.disk.SegmentSizing;
+import io.stave.engine.io.Mapping;
+import io.stave.engine.io.StoreDirectory;
+import io.stave.engine.keydir.KeyHash;
 import io.stave.engine.read.ReadPath;
 import io.stave.engine.segments.HintBuilder;
 import io.stave.engine.segments.LiveBlobs;
 import io.stave.engine.segments.LiveSegments;
 import io.stave.engine.segments.ManifestEditor;
-import io.stave.io.Mapping;
-import io.stave.io.StoreDirectory;
-import io.stave.keydir.KeyHash;
 import java.util.function.Consumer;
 import java.util.function.LongSupplier;
 

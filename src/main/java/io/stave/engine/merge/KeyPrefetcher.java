@@ -1,10 +1,10 @@
 package io.stave.engine.merge;
 
+import io.stave.engine.format.segment.RecordCursor;
+import io.stave.engine.format.segment.RecordFormat;
+import io.stave.engine.keydir.Fingerprint;
+import io.stave.engine.keydir.KeyHash;
 import io.stave.engine.read.ReadPath;
-import io.stave.keydir.Fingerprint;
-import io.stave.keydir.KeyHash;
-import io.stave.segment.RecordCursor;
-import io.stave.segment.RecordFormat;
 import java.nio.ByteBuffer;
 import java.util.function.IntToLongFunction;
 

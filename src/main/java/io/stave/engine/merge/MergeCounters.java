@@ -1,8 +1,8 @@
 package io.stave.engine.merge;
 
 import io.stave.MergeReport;
-import io.stave.manifest.ListedSegment;
-import io.stave.segment.Segment;
+import io.stave.engine.format.manifest.ListedSegment;
+import io.stave.engine.format.segment.Segment;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;

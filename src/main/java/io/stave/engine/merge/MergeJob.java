@@ -2,11 +2,11 @@ package io.stave.engine.merge;
 
 import io.stave.engine.common.Parallel;
 import io.stave.engine.disk.MergeSpace;
-import io.stave.hint.HintFile;
-import io.stave.io.ForceFailedException;
-import io.stave.manifest.ListedSegment;
-import io.stave.segment.Segment;
-import io.stave.segment.SegmentNames;
+import io.stave.engine.format.hint.HintFile;
+import io.stave.engine.format.manifest.ListedSegment;
+import io.stave.engine.format.segment.Segment;
+import io.stave.engine.format.segment.SegmentNames;
+import io.stave.engine.io.ForceFailedException;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Collections;

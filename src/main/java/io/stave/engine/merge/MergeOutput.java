@@ -1,14 +1,14 @@
 package io.stave.engine.merge;
 
 import io.stave.engine.disk.DiskSpace;
+import io.stave.engine.format.hint.HintBuffer;
+import io.stave.engine.format.hint.HintWriter;
+import io.stave.engine.format.manifest.ListedSegment;
+import io.stave.engine.format.segment.RecordCursor;
+import io.stave.engine.format.segment.RecordFormat;
+import io.stave.engine.io.StoreDirectory;
+import io.stave.engine.io.StoreId;
 import io.stave.engine.segments.SegmentWriter;
-import io.stave.hint.HintBuffer;
-import io.stave.hint.HintWriter;
-import io.stave.io.StoreDirectory;
-import io.stave.io.StoreId;
-import io.stave.manifest.ListedSegment;
-import io.stave.segment.RecordCursor;
-import io.stave.segment.RecordFormat;
 import java.io.Closeable;
 import java.io.IOException;
 

@@ -1,10 +1,10 @@
 package io.stave.engine.merge;
 
-import io.stave.hint.BadHintException;
-import io.stave.hint.HintReader;
-import io.stave.hint.KeyFilter;
-import io.stave.io.StoreDirectory;
-import io.stave.segment.Segment;
+import io.stave.engine.format.hint.BadHintException;
+import io.stave.engine.format.hint.HintReader;
+import io.stave.engine.format.hint.KeyFilter;
+import io.stave.engine.format.segment.Segment;
+import io.stave.engine.io.StoreDirectory;
 import java.util.Arrays;
 import java.util.BitSet;
 import java.util.List;

@@ -1,6 +1,6 @@
 package io.stave.engine.merge;
 
-import io.stave.segment.Segment;
+import io.stave.engine.format.segment.Segment;
 import java.io.IOException;
 
 /** An input that cannot be merged: a record in it does not verify, or it could not be read. */

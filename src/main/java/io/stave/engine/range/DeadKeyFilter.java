@@ -1,7 +1,7 @@
 package io.stave.engine.range;
 
+import io.stave.engine.format.segment.RecordFormat;
 import io.stave.engine.range.DeadRanges.Span;
-import io.stave.segment.RecordFormat;
 import java.util.Arrays;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;

@@ -1,9 +1,9 @@
 package io.stave.engine.range;
 
-import io.stave.hint.BadHintException;
-import io.stave.hint.HintCursor;
-import io.stave.hint.SortedHint;
-import io.stave.segment.Segment;
+import io.stave.engine.format.hint.BadHintException;
+import io.stave.engine.format.hint.HintCursor;
+import io.stave.engine.format.hint.SortedHint;
+import io.stave.engine.format.segment.Segment;
 import org.jspecify.annotations.Nullable;
 
 /** A run of a sorted hint. */

@@ -1,6 +1,6 @@
 package io.stave.engine.range;
 
-import io.stave.segment.RecordFormat;
+import io.stave.engine.format.segment.RecordFormat;
 import java.io.IOException;
 import java.util.Arrays;
 

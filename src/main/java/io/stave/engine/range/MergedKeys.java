@@ -170,7 +170,7 @@ public final class MergedKeys {
         return tombstone;
     }
 
-    /** Its expiry in epoch milliseconds, or {@link io.stave.segment.RecordFormat#NO_EXPIRY}. */
+    /** Its expiry in epoch milliseconds, or {@link io.stave.engine.format.segment.RecordFormat#NO_EXPIRY}. */
     public long expiry() {
         return expiry;
     }

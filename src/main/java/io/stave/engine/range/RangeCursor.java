@@ -6,7 +6,7 @@ import io.stave.KeyCollisionException;
 import io.stave.Range;
 import io.stave.StoreIOException;
 import io.stave.ValueTooLargeException;
-import io.stave.io.FileErrors;
+import io.stave.engine.io.FileErrors;
 import java.io.IOException;
 import java.util.HashSet;
 import java.util.NoSuchElementException;

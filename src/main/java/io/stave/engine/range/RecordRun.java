@@ -1,7 +1,7 @@
 package io.stave.engine.range;
 
-import io.stave.io.ReadableFile;
-import io.stave.segment.RecordFormat;
+import io.stave.engine.format.segment.RecordFormat;
+import io.stave.engine.io.ReadableFile;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;

@@ -1,9 +1,9 @@
 package io.stave.engine.read;
 
-import io.stave.io.ReadableFile;
-import io.stave.io.StoreDirectory;
-import io.stave.io.TransferBuffers;
-import io.stave.segment.Segment;
+import io.stave.engine.format.segment.Segment;
+import io.stave.engine.io.ReadableFile;
+import io.stave.engine.io.StoreDirectory;
+import io.stave.engine.io.TransferBuffers;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 

@@ -1,7 +1,7 @@
 package io.stave.engine.read;
 
-import io.stave.keydir.Location;
-import io.stave.segment.RecordFormat;
+import io.stave.engine.format.segment.RecordFormat;
+import io.stave.engine.keydir.Location;
 
 /**
  * The version and the place of a key's record when it was read, for a condition that is decided later.

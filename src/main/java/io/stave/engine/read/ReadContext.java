@@ -2,11 +2,11 @@ package io.stave.engine.read;
 
 import io.stave.engine.common.EventDispatcher;
 import io.stave.engine.common.ExpiryClock;
+import io.stave.engine.io.StoreDirectory;
+import io.stave.engine.keydir.KeyHash;
+import io.stave.engine.keydir.Keydir;
 import io.stave.engine.segments.LiveSegments;
 import io.stave.engine.segments.ReaderEpoch;
-import io.stave.io.StoreDirectory;
-import io.stave.keydir.KeyHash;
-import io.stave.keydir.Keydir;
 
 /**
  * What gets and snapshots share. Thread-safe.

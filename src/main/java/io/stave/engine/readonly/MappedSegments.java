@@ -1,15 +1,15 @@
 package io.stave.engine.readonly;
 
 import io.stave.CorruptionException;
+import io.stave.engine.format.manifest.ListedSegment;
+import io.stave.engine.format.segment.Segment;
+import io.stave.engine.format.segment.SegmentHeader;
+import io.stave.engine.format.segment.SegmentNames;
+import io.stave.engine.io.MappedFile;
+import io.stave.engine.io.Mapping;
+import io.stave.engine.io.ReadableFile;
+import io.stave.engine.io.StoreDirectory;
 import io.stave.engine.segments.UnsealedSegment;
-import io.stave.io.MappedFile;
-import io.stave.io.Mapping;
-import io.stave.io.ReadableFile;
-import io.stave.io.StoreDirectory;
-import io.stave.manifest.ListedSegment;
-import io.stave.segment.Segment;
-import io.stave.segment.SegmentHeader;
-import io.stave.segment.SegmentNames;
 import java.io.IOException;
 import java.util.Collection;
 import java.util.Collections;

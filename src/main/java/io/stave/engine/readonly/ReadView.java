@@ -1,12 +1,12 @@
 package io.stave.engine.readonly;
 
 import io.stave.engine.common.KeydirMemory;
+import io.stave.engine.format.manifest.Manifest;
+import io.stave.engine.format.segment.Segment;
+import io.stave.engine.io.Mapping;
+import io.stave.engine.keydir.CompactKeydir;
 import io.stave.engine.segments.LiveSegments;
 import io.stave.engine.segments.UnsealedSegment;
-import io.stave.io.Mapping;
-import io.stave.keydir.CompactKeydir;
-import io.stave.manifest.Manifest;
-import io.stave.segment.Segment;
 import java.util.Collections;
 import java.util.IdentityHashMap;
 import java.util.List;

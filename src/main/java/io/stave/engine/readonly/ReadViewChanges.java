@@ -2,9 +2,9 @@ package io.stave.engine.readonly;
 
 import io.stave.StoreIOException;
 import io.stave.engine.changes.ChangeSource;
-import io.stave.io.FileErrors;
-import io.stave.manifest.History;
-import io.stave.segment.Segment;
+import io.stave.engine.format.manifest.History;
+import io.stave.engine.format.segment.Segment;
+import io.stave.engine.io.FileErrors;
 import java.io.IOException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;

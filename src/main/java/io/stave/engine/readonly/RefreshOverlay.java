@@ -1,9 +1,9 @@
 package io.stave.engine.readonly;
 
+import io.stave.engine.keydir.CompactKeydir;
+import io.stave.engine.keydir.Location;
 import io.stave.engine.segments.LiveSegments;
 import io.stave.engine.segments.Overlay;
-import io.stave.keydir.CompactKeydir;
-import io.stave.keydir.Location;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 

@@ -1,15 +1,15 @@
 package io.stave.engine.recovery;
 
 import io.stave.CorruptionException;
+import io.stave.engine.format.manifest.Manifest;
+import io.stave.engine.format.segment.Segment;
+import io.stave.engine.io.FileHeader;
+import io.stave.engine.io.StoreId;
+import io.stave.engine.keydir.KeydirForm;
+import io.stave.engine.keydir.KeydirImage;
+import io.stave.engine.keydir.KeydirMaker;
+import io.stave.engine.keydir.PartImage;
 import io.stave.engine.segments.SegmentTally;
-import io.stave.io.FileHeader;
-import io.stave.io.StoreId;
-import io.stave.keydir.KeydirForm;
-import io.stave.keydir.KeydirImage;
-import io.stave.keydir.KeydirMaker;
-import io.stave.keydir.PartImage;
-import io.stave.manifest.Manifest;
-import io.stave.segment.Segment;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;

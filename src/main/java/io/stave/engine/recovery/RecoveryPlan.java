@@ -2,7 +2,7 @@ package io.stave.engine.recovery;
 
 import io.stave.RecoveryReport.Cut;
 import io.stave.RecoveryReport.RejectedHint;
-import io.stave.manifest.ListedSegment;
+import io.stave.engine.format.manifest.ListedSegment;
 import java.util.List;
 import java.util.Set;
 

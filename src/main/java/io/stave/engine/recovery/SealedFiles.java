@@ -1,13 +1,13 @@
 package io.stave.engine.recovery;
 
 import io.stave.CorruptionException;
-import io.stave.io.ReadableFile;
-import io.stave.manifest.ListedSegment;
-import io.stave.segment.RecordVisitor;
-import io.stave.segment.ScanResult;
-import io.stave.segment.SegmentHeader;
-import io.stave.segment.SegmentNames;
-import io.stave.segment.SegmentScanner;
+import io.stave.engine.format.manifest.ListedSegment;
+import io.stave.engine.format.segment.RecordVisitor;
+import io.stave.engine.format.segment.ScanResult;
+import io.stave.engine.format.segment.SegmentHeader;
+import io.stave.engine.format.segment.SegmentNames;
+import io.stave.engine.format.segment.SegmentScanner;
+import io.stave.engine.io.ReadableFile;
 import java.io.IOException;
 import java.nio.file.NoSuchFileException;
 

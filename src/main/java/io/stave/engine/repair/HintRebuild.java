@@ -1,15 +1,15 @@
 package io.stave.engine.repair;
 
 import io.stave.CorruptionException;
+import io.stave.engine.format.manifest.ListedSegment;
+import io.stave.engine.format.manifest.Manifest;
+import io.stave.engine.format.manifest.ManifestFile;
+import io.stave.engine.format.segment.SegmentNames;
+import io.stave.engine.io.RealDirectory;
+import io.stave.engine.io.StoreDirectory;
+import io.stave.engine.keydir.KeyHash;
 import io.stave.engine.segments.HintBuilder;
 import io.stave.engine.segments.StoreLock;
-import io.stave.io.RealDirectory;
-import io.stave.io.StoreDirectory;
-import io.stave.keydir.KeyHash;
-import io.stave.manifest.ListedSegment;
-import io.stave.manifest.Manifest;
-import io.stave.manifest.ManifestFile;
-import io.stave.segment.SegmentNames;
 import java.io.Closeable;
 import java.io.IOException;
 import java.nio.file.NoSuchFileException;

@@ -1,6 +1,6 @@
 package io.stave.engine.repair;
 
-import io.stave.manifest.ListedSegment;
+import io.stave.engine.format.manifest.ListedSegment;
 import org.jspecify.annotations.Nullable;
 
 /**

@@ -1,16 +1,16 @@
 package io.stave.engine.repair;
 
 import io.stave.CorruptionException;
-import io.stave.io.ReadableFile;
-import io.stave.io.StoreDirectory;
-import io.stave.manifest.ListedSegment;
-import io.stave.manifest.Manifest;
-import io.stave.segment.ScanResult;
-import io.stave.segment.SegmentHeader;
-import io.stave.segment.SegmentLink;
-import io.stave.segment.SegmentNames;
-import io.stave.segment.SegmentScanner;
-import io.stave.segment.SyncMarkerSearch;
+import io.stave.engine.format.manifest.ListedSegment;
+import io.stave.engine.format.manifest.Manifest;
+import io.stave.engine.format.segment.ScanResult;
+import io.stave.engine.format.segment.SegmentHeader;
+import io.stave.engine.format.segment.SegmentLink;
+import io.stave.engine.format.segment.SegmentNames;
+import io.stave.engine.format.segment.SegmentScanner;
+import io.stave.engine.format.segment.SyncMarkerSearch;
+import io.stave.engine.io.ReadableFile;
+import io.stave.engine.io.StoreDirectory;
 import java.io.IOException;
 import java.nio.file.NoSuchFileException;
 import java.util.ArrayList;

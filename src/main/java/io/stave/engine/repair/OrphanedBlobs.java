@@ -1,13 +1,13 @@
 package io.stave.engine.repair;
 
-import io.stave.blob.BlobNames;
-import io.stave.blob.BlobReference;
-import io.stave.io.StoreDirectory;
-import io.stave.manifest.ListedSegment;
-import io.stave.segment.RecordCursor;
-import io.stave.segment.RecordFormat;
-import io.stave.segment.RecordVisitor;
-import io.stave.segment.SegmentNames;
+import io.stave.engine.format.blob.BlobNames;
+import io.stave.engine.format.blob.BlobReference;
+import io.stave.engine.format.manifest.ListedSegment;
+import io.stave.engine.format.segment.RecordCursor;
+import io.stave.engine.format.segment.RecordFormat;
+import io.stave.engine.format.segment.RecordVisitor;
+import io.stave.engine.format.segment.SegmentNames;
+import io.stave.engine.io.StoreDirectory;
 import java.io.IOException;
 import java.util.HashMap;
 import java.util.HashSet;

@@ -1,6 +1,6 @@
 package io.stave.engine.repair;
 
-import io.stave.manifest.Manifest;
+import io.stave.engine.format.manifest.Manifest;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;

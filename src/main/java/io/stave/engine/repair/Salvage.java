@@ -1,16 +1,16 @@
 package io.stave.engine.repair;
 
 import io.stave.CorruptionException;
-import io.stave.io.ReadableFile;
-import io.stave.io.StoreDirectory;
-import io.stave.manifest.ListedSegment;
-import io.stave.manifest.Manifest;
-import io.stave.segment.RecordCursor;
-import io.stave.segment.RecordSearch;
-import io.stave.segment.RecordVisitor;
-import io.stave.segment.SegmentHeader;
-import io.stave.segment.SegmentNames;
-import io.stave.segment.SegmentWalk;
+import io.stave.engine.format.manifest.ListedSegment;
+import io.stave.engine.format.manifest.Manifest;
+import io.stave.engine.format.segment.RecordCursor;
+import io.stave.engine.format.segment.RecordSearch;
+import io.stave.engine.format.segment.RecordVisitor;
+import io.stave.engine.format.segment.SegmentHeader;
+import io.stave.engine.format.segment.SegmentNames;
+import io.stave.engine.format.segment.SegmentWalk;
+import io.stave.engine.io.ReadableFile;
+import io.stave.engine.io.StoreDirectory;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;

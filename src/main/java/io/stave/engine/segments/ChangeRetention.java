@@ -1,8 +1,8 @@
 package io.stave.engine.segments;
 
 import io.stave.engine.common.ExpiryClock;
-import io.stave.manifest.KeptChanges;
-import io.stave.manifest.KeptChanges.Mark;
+import io.stave.engine.format.manifest.KeptChanges;
+import io.stave.engine.format.manifest.KeptChanges.Mark;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;

@@ -1,14 +1,14 @@
 package io.stave.engine.segments;
 
 import io.stave.engine.common.Worker;
-import io.stave.keydir.Keydir;
+import io.stave.engine.keydir.Keydir;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Copies a keydir into memory while it is already in use. After a clean close its larger parts are used where they lie,
- * in the file KEYDIR, mapped ({@link io.stave.keydir.KeydirRestorer#use}). After the copy the keydir depends on no
- * disk. Runs on the thread {@code stave-keydir}, which ends then.
+ * in the file KEYDIR, mapped ({@link io.stave.engine.keydir.KeydirRestorer#use}). After the copy the keydir depends on
+ * no disk. Runs on the thread {@code stave-keydir}, which ends then.
  */
 public final class KeydirWarmup {
 

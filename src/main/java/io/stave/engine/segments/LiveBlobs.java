@@ -1,8 +1,8 @@
 package io.stave.engine.segments;
 
 import io.stave.Stats;
-import io.stave.blob.BlobReference;
-import io.stave.keydir.Location;
+import io.stave.engine.format.blob.BlobReference;
+import io.stave.engine.keydir.Location;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;

@@ -1,7 +1,7 @@
 package io.stave.engine.segments;
 
-import io.stave.keydir.Location;
-import io.stave.segment.Segment;
+import io.stave.engine.format.segment.Segment;
+import io.stave.engine.keydir.Location;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Comparator;

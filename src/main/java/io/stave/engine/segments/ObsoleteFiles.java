@@ -1,7 +1,7 @@
 package io.stave.engine.segments;
 
 import io.stave.engine.common.StoreLog;
-import io.stave.io.StoreDirectory;
+import io.stave.engine.io.StoreDirectory;
 import java.io.IOException;
 
 /**

@@ -1,6 +1,6 @@
 package io.stave.engine.segments;
 
-import io.stave.keydir.Location;
+import io.stave.engine.keydir.Location;
 
 /**
  * Changes that become visible together, however many they are (I5). Readers look here before they look into the keydir,

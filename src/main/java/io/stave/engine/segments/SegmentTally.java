@@ -1,6 +1,6 @@
 package io.stave.engine.segments;
 
-import io.stave.segment.Segment;
+import io.stave.engine.format.segment.Segment;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.LongAccumulator;
 

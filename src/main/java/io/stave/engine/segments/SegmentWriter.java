@@ -1,14 +1,14 @@
 package io.stave.engine.segments;
 
-import io.stave.io.StoreDirectory;
-import io.stave.io.StoreId;
-import io.stave.io.WritableFile;
-import io.stave.manifest.ListedSegment;
-import io.stave.segment.Digest;
-import io.stave.segment.RecordCursor;
-import io.stave.segment.RecordFormat;
-import io.stave.segment.SegmentHeader;
-import io.stave.segment.SegmentNames;
+import io.stave.engine.format.manifest.ListedSegment;
+import io.stave.engine.format.segment.Digest;
+import io.stave.engine.format.segment.RecordCursor;
+import io.stave.engine.format.segment.RecordFormat;
+import io.stave.engine.format.segment.SegmentHeader;
+import io.stave.engine.format.segment.SegmentNames;
+import io.stave.engine.io.StoreDirectory;
+import io.stave.engine.io.StoreId;
+import io.stave.engine.io.WritableFile;
 import java.io.Closeable;
 import java.io.IOException;
 import java.nio.ByteBuffer;

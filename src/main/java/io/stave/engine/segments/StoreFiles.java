@@ -1,11 +1,11 @@
 package io.stave.engine.segments;
 
 import io.stave.CorruptionException;
-import io.stave.blob.BlobNames;
-import io.stave.io.StoreDirectory;
-import io.stave.manifest.Manifest;
-import io.stave.manifest.ManifestFile;
-import io.stave.segment.SegmentNames;
+import io.stave.engine.format.blob.BlobNames;
+import io.stave.engine.format.manifest.Manifest;
+import io.stave.engine.format.manifest.ManifestFile;
+import io.stave.engine.format.segment.SegmentNames;
+import io.stave.engine.io.StoreDirectory;
 import java.io.IOException;
 
 /** Tells which names in a store directory belong to files that may be deleted if nothing lists them. */

@@ -1,7 +1,7 @@
 package io.stave.engine.segments;
 
-import io.stave.segment.ScanResult;
-import io.stave.segment.SegmentHeader;
+import io.stave.engine.format.segment.ScanResult;
+import io.stave.engine.format.segment.SegmentHeader;
 
 /**
  * A segment that another process appends to, and how far a reader knows it. Guarded by whoever refreshes.

@@ -2,10 +2,10 @@ package io.stave.engine.snapshot;
 
 import io.stave.Entry;
 import io.stave.engine.common.ExpiryClock;
+import io.stave.engine.format.hint.HintCursor;
+import io.stave.engine.format.segment.RecordCursor;
+import io.stave.engine.format.segment.RecordFormat;
 import io.stave.engine.read.BlobFiles;
-import io.stave.hint.HintCursor;
-import io.stave.segment.RecordCursor;
-import io.stave.segment.RecordFormat;
 import java.nio.ByteBuffer;
 import java.util.Arrays;
 import org.jspecify.annotations.Nullable;

@@ -1,15 +1,15 @@
 package io.stave.engine.snapshot;
 
 import io.stave.engine.common.StoreLog;
-import io.stave.hint.BadHintException;
-import io.stave.hint.HintCursor;
-import io.stave.hint.HintReader;
-import io.stave.hint.HintWalk;
-import io.stave.io.ReadableFile;
-import io.stave.io.StoreDirectory;
-import io.stave.segment.RecordCursor;
-import io.stave.segment.Segment;
-import io.stave.segment.SegmentWalk;
+import io.stave.engine.format.hint.BadHintException;
+import io.stave.engine.format.hint.HintCursor;
+import io.stave.engine.format.hint.HintReader;
+import io.stave.engine.format.hint.HintWalk;
+import io.stave.engine.format.segment.RecordCursor;
+import io.stave.engine.format.segment.Segment;
+import io.stave.engine.format.segment.SegmentWalk;
+import io.stave.engine.io.ReadableFile;
+import io.stave.engine.io.StoreDirectory;
 import java.io.Closeable;
 import java.io.IOException;
 import java.util.Objects;

@@ -1,8 +1,8 @@
 package io.stave.engine.snapshot;
 
-import io.stave.keydir.CompactKeydir;
-import io.stave.keydir.Location;
-import io.stave.keydir.TableMemory;
+import io.stave.engine.keydir.CompactKeydir;
+import io.stave.engine.keydir.Location;
+import io.stave.engine.keydir.TableMemory;
 import java.nio.ByteBuffer;
 import java.util.concurrent.atomic.AtomicLong;
 

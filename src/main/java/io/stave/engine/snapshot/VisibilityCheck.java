@@ -1,16 +1,16 @@
 package io.stave.engine.snapshot;
 
+import io.stave.engine.format.segment.RecordFormat;
+import io.stave.engine.format.segment.RecordReader;
+import io.stave.engine.format.segment.Segment;
+import io.stave.engine.keydir.Fingerprint;
+import io.stave.engine.keydir.KeyHash;
+import io.stave.engine.keydir.KeyRange;
+import io.stave.engine.keydir.Keydir;
+import io.stave.engine.keydir.Location;
 import io.stave.engine.segments.LiveSegments;
 import io.stave.engine.segments.Overlay;
 import io.stave.engine.segments.ReaderEpoch;
-import io.stave.keydir.Fingerprint;
-import io.stave.keydir.KeyHash;
-import io.stave.keydir.KeyRange;
-import io.stave.keydir.Keydir;
-import io.stave.keydir.Location;
-import io.stave.segment.RecordFormat;
-import io.stave.segment.RecordReader;
-import io.stave.segment.Segment;
 import java.nio.ByteBuffer;
 
 /**

@@ -6,13 +6,13 @@ import io.stave.SegmentStats;
 import io.stave.Stats;
 import io.stave.engine.common.Counters;
 import io.stave.engine.disk.WriteController;
+import io.stave.engine.format.segment.Segment;
+import io.stave.engine.keydir.Keydir;
 import io.stave.engine.merge.Merger;
 import io.stave.engine.segments.LiveBlobs;
 import io.stave.engine.segments.LiveSegments;
 import io.stave.engine.snapshot.Snapshots;
 import io.stave.engine.write.WriteQueue;
-import io.stave.keydir.Keydir;
-import io.stave.segment.Segment;
 import java.time.Instant;
 import java.util.List;
 

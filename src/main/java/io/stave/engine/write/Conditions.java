@@ -1,11 +1,11 @@
 package io.stave.engine.write;
 
 import io.stave.engine.common.ExpiryClock;
+import io.stave.engine.format.segment.RecordFormat;
+import io.stave.engine.keydir.Location;
 import io.stave.engine.log.GroupRecords;
 import io.stave.engine.read.ObservedVersion;
 import io.stave.engine.read.ReadPath;
-import io.stave.keydir.Location;
-import io.stave.segment.RecordFormat;
 import org.jspecify.annotations.Nullable;
 
 /**

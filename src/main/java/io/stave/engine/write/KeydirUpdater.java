@@ -1,14 +1,14 @@
 package io.stave.engine.write;
 
-import io.stave.blob.BlobReference;
+import io.stave.engine.format.blob.BlobReference;
+import io.stave.engine.format.segment.RecordFormat;
+import io.stave.engine.format.segment.Segment;
+import io.stave.engine.keydir.Key;
+import io.stave.engine.keydir.Keydir;
+import io.stave.engine.keydir.Location;
 import io.stave.engine.segments.LiveBlobs;
 import io.stave.engine.segments.LiveSegments;
 import io.stave.engine.snapshot.Snapshots;
-import io.stave.keydir.Key;
-import io.stave.keydir.Keydir;
-import io.stave.keydir.Location;
-import io.stave.segment.RecordFormat;
-import io.stave.segment.Segment;
 import java.util.function.IntConsumer;
 import org.jspecify.annotations.Nullable;
 

@@ -3,10 +3,10 @@ package io.stave.engine.write;
 import io.stave.WriteOptions;
 import io.stave.engine.common.ExpiryClock;
 import io.stave.engine.common.KeyBytes;
+import io.stave.engine.keydir.Fingerprint;
 import io.stave.engine.read.ObservedVersion;
 import io.stave.engine.read.ReadPath;
 import io.stave.engine.write.Write.Condition;
-import io.stave.keydir.Fingerprint;
 import org.jspecify.annotations.Nullable;
 
 /** Finds the expiry of a put, also if it is to keep that of the old value: {@link WriteOptions#keepExpiry()}. */

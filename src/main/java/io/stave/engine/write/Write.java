@@ -4,10 +4,10 @@ import io.stave.Durability;
 import io.stave.Options;
 import io.stave.WriteOptions;
 import io.stave.engine.common.KeyBytes;
+import io.stave.engine.format.segment.RecordFormat;
+import io.stave.engine.keydir.Fingerprint;
 import io.stave.engine.log.NewRecord;
 import io.stave.engine.read.ObservedVersion;
-import io.stave.keydir.Fingerprint;
-import io.stave.segment.RecordFormat;
 import java.nio.ByteBuffer;
 import org.jspecify.annotations.Nullable;
 

@@ -1,8 +1,8 @@
 package io.stave.server.migrate;
 
-import io.stave.service.Hash;
-import io.stave.service.Hash.Field;
-import io.stave.service.Value;
+import io.stave.server.service.Hash;
+import io.stave.server.service.Hash.Field;
+import io.stave.server.service.Value;
 import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;

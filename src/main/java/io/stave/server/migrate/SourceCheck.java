@@ -2,9 +2,9 @@ package io.stave.server.migrate;
 
 import io.stave.cli.common.CommandException;
 import io.stave.cli.terminal.ExitCode;
-import io.stave.replica.local.StoreCursors;
-import io.stave.replica.local.StoreCursors.Relation;
-import io.stave.service.Namespace;
+import io.stave.server.replica.local.StoreCursors;
+import io.stave.server.replica.local.StoreCursors.Relation;
+import io.stave.server.service.Namespace;
 import java.io.IOException;
 import org.jspecify.annotations.Nullable;
 

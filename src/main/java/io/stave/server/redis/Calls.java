@@ -1,7 +1,7 @@
 package io.stave.server.redis;
 
-import io.stave.service.KeyValueService;
-import io.stave.service.Procedure.Call;
+import io.stave.server.service.KeyValueService;
+import io.stave.server.service.Procedure.Call;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;

@@ -1,6 +1,6 @@
 package io.stave.server.redis;
 
-import io.stave.service.Namespace;
+import io.stave.server.service.Namespace;
 import io.vertx.core.Vertx;
 import io.vertx.core.shareddata.Shareable;
 import java.security.SecureRandom;

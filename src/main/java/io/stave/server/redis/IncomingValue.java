@@ -1,17 +1,17 @@
 package io.stave.server.redis;
 
-import io.stave.server.common.AccessException;
-import io.stave.server.common.Grant.Right;
-import io.stave.server.common.Memory.Share;
 import io.stave.server.redis.resp.Parser;
 import io.stave.server.redis.resp.Reply;
 import io.stave.server.redis.resp.ReplyException;
 import io.stave.server.redis.resp.Words;
-import io.stave.service.Command.Put;
-import io.stave.service.Condition;
-import io.stave.service.Key;
-import io.stave.service.ServiceException;
-import io.stave.service.Transaction.Outcome;
+import io.stave.server.service.Command.Put;
+import io.stave.server.service.Condition;
+import io.stave.server.service.Key;
+import io.stave.server.service.ServiceException;
+import io.stave.server.service.Transaction.Outcome;
+import io.stave.server.util.AccessException;
+import io.stave.server.util.Grant.Right;
+import io.stave.server.util.Memory.Share;
 import org.jspecify.annotations.Nullable;
 
 /**

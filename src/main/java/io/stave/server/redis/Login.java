@@ -1,13 +1,13 @@
 package io.stave.server.redis;
 
-import io.stave.server.common.Access;
-import io.stave.server.common.AccessException;
-import io.stave.server.common.Grant;
-import io.stave.server.common.Grant.Right;
 import io.stave.server.redis.resp.ReplyException;
-import io.stave.service.Message;
-import io.stave.service.Namespace;
-import io.stave.service.ServiceException;
+import io.stave.server.service.Message;
+import io.stave.server.service.Namespace;
+import io.stave.server.service.ServiceException;
+import io.stave.server.util.Access;
+import io.stave.server.util.AccessException;
+import io.stave.server.util.Grant;
+import io.stave.server.util.Grant.Right;
 import java.util.List;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;

@@ -1,11 +1,11 @@
 package io.stave.server.redis;
 
-import io.stave.server.common.Memory.Share;
-import io.stave.service.Condition;
-import io.stave.service.KeyValueService.Upload;
-import io.stave.service.Result;
-import io.stave.service.Transaction.Outcome;
-import io.stave.service.Value;
+import io.stave.server.service.Condition;
+import io.stave.server.service.KeyValueService.Upload;
+import io.stave.server.service.Result;
+import io.stave.server.service.Transaction.Outcome;
+import io.stave.server.service.Value;
+import io.stave.server.util.Memory.Share;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;

@@ -2,11 +2,11 @@ package io.stave.server.redis;
 
 import io.stave.server.redis.Verb.Group;
 import io.stave.server.redis.resp.ReplyException;
-import io.stave.service.KeyValueService.Item;
-import io.stave.service.KeyValueService.Page;
-import io.stave.service.Result;
-import io.stave.service.Transaction.Outcome;
-import io.stave.service.Value;
+import io.stave.server.service.KeyValueService.Item;
+import io.stave.server.service.KeyValueService.Page;
+import io.stave.server.service.Result;
+import io.stave.server.service.Transaction.Outcome;
+import io.stave.server.service.Value;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 

@@ -1,9 +1,9 @@
 package io.stave.server.redis;
 
-import io.stave.server.common.Memory;
-import io.stave.service.Command;
-import io.stave.service.HashCommand;
-import io.stave.service.Value;
+import io.stave.server.service.Command;
+import io.stave.server.service.HashCommand;
+import io.stave.server.service.Value;
+import io.stave.server.util.Memory;
 import java.util.ArrayDeque;
 
 /**

@@ -2,9 +2,9 @@ package io.stave.server.redis;
 
 import io.stave.server.redis.resp.Output;
 import io.stave.server.redis.resp.Reply;
-import io.stave.service.Command;
-import io.stave.service.Namespace;
-import io.stave.service.Transaction.Outcome;
+import io.stave.server.service.Command;
+import io.stave.server.service.Namespace;
+import io.stave.server.service.Transaction.Outcome;
 import java.util.ArrayList;
 import java.util.List;
 

@@ -1,10 +1,10 @@
 package io.stave.server.redis;
 
-import io.stave.server.common.Grant.Right;
-import io.stave.server.figures.Requests;
-import io.stave.server.figures.Requests.Kind;
+import io.stave.server.metrics.Requests;
+import io.stave.server.metrics.Requests.Kind;
 import io.stave.server.redis.resp.ReplyException;
 import io.stave.server.redis.resp.Words;
+import io.stave.server.util.Grant.Right;
 import java.util.Locale;
 import org.jspecify.annotations.Nullable;
 

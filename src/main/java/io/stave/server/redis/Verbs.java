@@ -1,6 +1,6 @@
 package io.stave.server.redis;
 
-import io.stave.server.figures.Requests;
+import io.stave.server.metrics.Requests;
 import io.stave.server.redis.Verb.Group;
 import io.stave.server.redis.Verb.Handler;
 import io.stave.server.redis.Verb.Keys;

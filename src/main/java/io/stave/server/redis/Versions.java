@@ -1,15 +1,15 @@
 package io.stave.server.redis;
 
 import io.stave.server.redis.resp.Words;
-import io.stave.service.Command;
-import io.stave.service.Key;
-import io.stave.service.KeyValueService;
-import io.stave.service.KeyValueService.Consistency;
-import io.stave.service.Namespace;
-import io.stave.service.Result;
-import io.stave.service.ServiceException;
-import io.stave.service.ServiceException.Reason;
-import io.stave.service.Transaction.Outcome;
+import io.stave.server.service.Command;
+import io.stave.server.service.Key;
+import io.stave.server.service.KeyValueService;
+import io.stave.server.service.KeyValueService.Consistency;
+import io.stave.server.service.Namespace;
+import io.stave.server.service.Result;
+import io.stave.server.service.ServiceException;
+import io.stave.server.service.ServiceException.Reason;
+import io.stave.server.service.Transaction.Outcome;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;

@@ -1,9 +1,9 @@
 package io.stave.server.redis;
 
 import io.stave.server.redis.Versions.Version;
-import io.stave.service.Condition;
-import io.stave.service.Key;
-import io.stave.service.Transaction.Requirement;
+import io.stave.server.service.Condition;
+import io.stave.server.service.Key;
+import io.stave.server.service.Transaction.Requirement;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;

@@ -1,12 +1,12 @@
 package io.stave.server.redis;
 
 import io.stave.server.redis.resp.ErrorLines;
-import io.stave.service.Command;
-import io.stave.service.KeyValueService;
-import io.stave.service.Result;
-import io.stave.service.Transaction;
-import io.stave.service.Transaction.Outcome;
-import io.stave.service.Value;
+import io.stave.server.service.Command;
+import io.stave.server.service.KeyValueService;
+import io.stave.server.service.Result;
+import io.stave.server.service.Transaction;
+import io.stave.server.service.Transaction.Outcome;
+import io.stave.server.service.Value;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.LinkedHashMap;

@@ -1,9 +1,9 @@
 package io.stave.server.redis;
 
-import io.stave.service.Command;
-import io.stave.service.Slots;
-import io.stave.service.Transaction;
-import io.stave.service.Transaction.Outcome;
+import io.stave.server.service.Command;
+import io.stave.server.service.Slots;
+import io.stave.server.service.Transaction;
+import io.stave.server.service.Transaction.Outcome;
 import java.util.ArrayDeque;
 import java.util.List;
 import org.jspecify.annotations.Nullable;

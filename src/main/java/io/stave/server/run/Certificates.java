@@ -1,8 +1,8 @@
 package io.stave.server.run;
 
-import io.stave.backup.TextFile;
 import io.stave.cli.common.CommandException;
 import io.stave.cli.terminal.ExitCode;
+import io.stave.server.backup.TextFile;
 import io.vertx.core.buffer.Buffer;
 import io.vertx.core.net.PemKeyCertOptions;
 import io.vertx.core.net.ServerSSLOptions;

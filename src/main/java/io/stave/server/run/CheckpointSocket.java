@@ -1,12 +1,12 @@
 package io.stave.server.run;
 
-import io.stave.backup.BackupException;
-import io.stave.backup.BackupException.Reason;
-import io.stave.backup.Checkpoint;
-import io.stave.backup.Node;
-import io.stave.backup.Progress;
-import io.stave.backup.Repository;
-import io.stave.backup.Upload;
+import io.stave.server.backup.BackupException;
+import io.stave.server.backup.BackupException.Reason;
+import io.stave.server.backup.Checkpoint;
+import io.stave.server.backup.Node;
+import io.stave.server.backup.Progress;
+import io.stave.server.backup.Repository;
+import io.stave.server.backup.Upload;
 import java.io.DataInputStream;
 import java.io.DataOutputStream;
 import java.io.IOException;

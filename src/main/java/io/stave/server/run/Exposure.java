@@ -1,6 +1,6 @@
 package io.stave.server.run;
 
-import io.stave.server.common.Access;
+import io.stave.server.util.Access;
 import java.net.InetAddress;
 import java.net.UnknownHostException;
 import java.util.List;

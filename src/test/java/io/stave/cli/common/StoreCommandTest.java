@@ -8,7 +8,7 @@ import io.stave.Durability;
 import io.stave.Stave;
 import io.stave.StoreLockedException;
 import io.stave.cli.terminal.ExitCode;
-import io.stave.replica.local.LocalStore;
+import io.stave.server.replica.local.LocalStore;
 import java.nio.file.Path;
 import java.util.Map;
 import org.junit.jupiter.api.Test;

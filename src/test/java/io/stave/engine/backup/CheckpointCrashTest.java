@@ -6,11 +6,11 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.stave.CorruptionException;
 import io.stave.Proof;
-import io.stave.io.CrashState;
-import io.stave.io.CrashStates;
-import io.stave.io.Replay;
-import io.stave.io.SimulatedDirectory;
-import io.stave.manifest.ManifestFile;
+import io.stave.engine.format.manifest.ManifestFile;
+import io.stave.engine.io.CrashState;
+import io.stave.engine.io.CrashStates;
+import io.stave.engine.io.Replay;
+import io.stave.engine.io.SimulatedDirectory;
 import java.io.IOException;
 import java.util.Map;
 import org.junit.jupiter.api.Tag;

@@ -8,11 +8,11 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.stave.Stave;
 import io.stave.StoreFailedException;
 import io.stave.engine.Inside;
+import io.stave.engine.format.manifest.ManifestFile;
+import io.stave.engine.io.SimulatedDirectory;
 import io.stave.engine.segments.ManifestEditor;
 import io.stave.engine.support.GateDirectory;
 import io.stave.engine.support.GateDirectory.Act;
-import io.stave.io.SimulatedDirectory;
-import io.stave.manifest.ManifestFile;
 import java.io.IOException;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
@@ -45,7 +45,7 @@ class CheckpointRemainsTest extends CheckpointStores {
         long ceiling = ManifestFile.read(target).segmentIdCeiling();
         write(0, 6 * (int) ManifestEditor.SEGMENT_ID_BLOCK);
         SimulatedDirectory crashed = before(Act.RENAME, ManifestFile.TEMPORARY_NAME, store, target);
-        assertTrue(crashed.list().contains(io.stave.segment.SegmentNames.segment(ceiling + 1)));
+        assertTrue(crashed.list().contains(io.stave.engine.format.segment.SegmentNames.segment(ceiling + 1)));
         assertEquals(then, content(crashed));
     }
 

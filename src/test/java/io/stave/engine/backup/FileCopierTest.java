@@ -5,11 +5,11 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.stave.StoreClosedException;
+import io.stave.engine.io.FileWindow;
+import io.stave.engine.io.SimulatedDirectory;
 import io.stave.engine.support.GateDirectory;
 import io.stave.engine.support.GateDirectory.Act;
 import io.stave.engine.support.LogFile;
-import io.stave.io.FileWindow;
-import io.stave.io.SimulatedDirectory;
 import java.io.IOException;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.junit.jupiter.api.Test;

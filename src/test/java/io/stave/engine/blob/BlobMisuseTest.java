@@ -16,7 +16,7 @@ import io.stave.Keydir;
 import io.stave.Options;
 import io.stave.Stave;
 import io.stave.WriteOptions;
-import io.stave.io.CrashState;
+import io.stave.engine.io.CrashState;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.nio.ByteBuffer;

@@ -15,7 +15,7 @@ import io.stave.Stave;
 import io.stave.StoreClosedException;
 import io.stave.StoreFullException;
 import io.stave.WriteOptions;
-import io.stave.io.CrashState;
+import io.stave.engine.io.CrashState;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.InputStream;

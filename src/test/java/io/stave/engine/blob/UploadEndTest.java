@@ -14,11 +14,11 @@ import io.stave.StoreFailedException;
 import io.stave.StoreFullException;
 import io.stave.StoreIOException;
 import io.stave.engine.Engine;
+import io.stave.engine.io.CrashState;
+import io.stave.engine.io.ForceFailedException;
+import io.stave.engine.io.SimulatedDirectory;
 import io.stave.engine.support.GateDirectory;
 import io.stave.engine.support.GateDirectory.Act;
-import io.stave.io.CrashState;
-import io.stave.io.ForceFailedException;
-import io.stave.io.SimulatedDirectory;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.AccessDeniedException;
@@ -53,7 +53,7 @@ class UploadEndTest extends BlobStore {
         try (BlobWriter writer = begun.openWriter(KEY)) {
             writer.write(ByteBuffer.wrap(value));
             GateDirectory.Rule full = gate.fail(
-                    Act.WRITE, name -> name.endsWith(".seg"), new io.stave.io.NoSpaceException("no room", null));
+                    Act.WRITE, name -> name.endsWith(".seg"), new io.stave.engine.io.NoSpaceException("no room", null));
             assertThrows(StoreFullException.class, writer::commit);
             gate.remove(full);
             writer.commit();

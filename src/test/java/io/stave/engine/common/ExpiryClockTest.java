@@ -6,8 +6,8 @@ import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.stave.WriteOptions;
+import io.stave.engine.format.segment.RecordFormat;
 import io.stave.engine.support.TestClock;
-import io.stave.segment.RecordFormat;
 import java.time.Clock;
 import java.time.Duration;
 import java.time.Instant;

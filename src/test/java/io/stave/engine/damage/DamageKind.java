@@ -1,7 +1,7 @@
 package io.stave.engine.damage;
 
-import io.stave.io.FileHeader;
-import io.stave.segment.SegmentNames;
+import io.stave.engine.format.segment.SegmentNames;
+import io.stave.engine.io.FileHeader;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 import java.util.ArrayList;

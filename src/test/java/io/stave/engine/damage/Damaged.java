@@ -1,7 +1,7 @@
 package io.stave.engine.damage;
 
-import io.stave.io.CrashState;
-import io.stave.io.SimulatedDirectory;
+import io.stave.engine.io.CrashState;
+import io.stave.engine.io.SimulatedDirectory;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

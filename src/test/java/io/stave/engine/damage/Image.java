@@ -1,13 +1,13 @@
 package io.stave.engine.damage;
 
+import io.stave.engine.format.manifest.ListedSegment;
+import io.stave.engine.format.manifest.Manifest;
+import io.stave.engine.format.manifest.ManifestFile;
+import io.stave.engine.format.segment.SegmentNames;
+import io.stave.engine.io.CrashState;
+import io.stave.engine.io.SimulatedDirectory;
+import io.stave.engine.io.StoreId;
 import io.stave.engine.model.Held;
-import io.stave.io.CrashState;
-import io.stave.io.SimulatedDirectory;
-import io.stave.io.StoreId;
-import io.stave.manifest.ListedSegment;
-import io.stave.manifest.Manifest;
-import io.stave.manifest.ManifestFile;
-import io.stave.segment.SegmentNames;
 import java.io.IOException;
 import java.util.List;
 import java.util.Map;

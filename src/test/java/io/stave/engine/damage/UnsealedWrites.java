@@ -1,10 +1,10 @@
 package io.stave.engine.damage;
 
-import io.stave.manifest.ListedSegment;
-import io.stave.manifest.Manifest;
-import io.stave.segment.RecordFormat;
-import io.stave.segment.SegmentHeader;
-import io.stave.segment.SegmentNames;
+import io.stave.engine.format.manifest.ListedSegment;
+import io.stave.engine.format.manifest.Manifest;
+import io.stave.engine.format.segment.RecordFormat;
+import io.stave.engine.format.segment.SegmentHeader;
+import io.stave.engine.format.segment.SegmentNames;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 import java.util.ArrayList;

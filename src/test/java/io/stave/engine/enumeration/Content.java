@@ -1,6 +1,6 @@
 package io.stave.engine.enumeration;
 
-import io.stave.io.SimulatedDirectory;
+import io.stave.engine.io.SimulatedDirectory;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.security.MessageDigest;

@@ -1,6 +1,6 @@
 package io.stave.engine.enumeration;
 
-import io.stave.io.CrashState;
+import io.stave.engine.io.CrashState;
 
 /**
  * A crash before one operation of the disk.

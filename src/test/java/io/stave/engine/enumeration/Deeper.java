@@ -1,6 +1,6 @@
 package io.stave.engine.enumeration;
 
-import io.stave.io.CrashState;
+import io.stave.engine.io.CrashState;
 import java.util.Collection;
 import java.util.List;
 import java.util.Set;

@@ -1,10 +1,10 @@
 package io.stave.engine.enumeration;
 
 import io.stave.engine.enumeration.Deeper.Met;
-import io.stave.io.CrashState;
-import io.stave.io.Operation;
-import io.stave.io.Replay;
-import io.stave.io.SimulatedDirectory;
+import io.stave.engine.io.CrashState;
+import io.stave.engine.io.Operation;
+import io.stave.engine.io.Replay;
+import io.stave.engine.io.SimulatedDirectory;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.LinkedHashMap;

@@ -4,12 +4,12 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.stave.engine.format.segment.SegmentNames;
+import io.stave.engine.io.CrashState;
+import io.stave.engine.io.Operation;
+import io.stave.engine.io.Replay;
+import io.stave.engine.io.StoreDirectory;
 import io.stave.engine.support.Silence;
-import io.stave.io.CrashState;
-import io.stave.io.Operation;
-import io.stave.io.Replay;
-import io.stave.io.StoreDirectory;
-import io.stave.segment.SegmentNames;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;

@@ -1,7 +1,7 @@
 package io.stave.engine.enumeration;
 
-import io.stave.io.StoreDirectory;
-import io.stave.io.WritableFile;
+import io.stave.engine.io.StoreDirectory;
+import io.stave.engine.io.WritableFile;
 import java.lang.reflect.InvocationHandler;
 import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.Proxy;

@@ -4,8 +4,8 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import static org.junit.jupiter.api.Assumptions.assumeFalse;
 
 import io.stave.Proof;
+import io.stave.engine.keydir.ChosenKeydir;
 import io.stave.engine.support.Silence;
-import io.stave.keydir.ChosenKeydir;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;

@@ -1,8 +1,8 @@
 package io.stave.engine.enumeration;
 
-import io.stave.io.Operation;
-import io.stave.segment.RecordFormat;
-import io.stave.segment.SegmentNames;
+import io.stave.engine.format.segment.RecordFormat;
+import io.stave.engine.format.segment.SegmentNames;
+import io.stave.engine.io.Operation;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 

@@ -1,6 +1,6 @@
 package io.stave.engine.enumeration;
 
-import io.stave.io.StoreDirectory;
+import io.stave.engine.io.StoreDirectory;
 import java.util.function.Predicate;
 import java.util.function.UnaryOperator;
 

@@ -1,10 +1,10 @@
 package io.stave.engine.enumeration;
 
+import io.stave.engine.format.segment.SegmentNames;
+import io.stave.engine.io.Operation;
+import io.stave.engine.io.Replay;
+import io.stave.engine.io.SimulatedDirectory;
 import io.stave.engine.model.History;
-import io.stave.io.Operation;
-import io.stave.io.Replay;
-import io.stave.io.SimulatedDirectory;
-import io.stave.segment.SegmentNames;
 import java.util.List;
 
 /**

@@ -1,7 +1,7 @@
 package io.stave.engine.enumeration;
 
 import io.stave.Durability;
-import io.stave.io.CrashState;
+import io.stave.engine.io.CrashState;
 import java.io.IOException;
 
 /** Recoveries from what crashes have left. */

@@ -1,9 +1,9 @@
 package io.stave.engine.enumeration;
 
-import io.stave.io.CrashState;
-import io.stave.io.CrashStates;
-import io.stave.io.Operation;
-import io.stave.io.Survival;
+import io.stave.engine.io.CrashState;
+import io.stave.engine.io.CrashStates;
+import io.stave.engine.io.Operation;
+import io.stave.engine.io.Survival;
 import java.util.ArrayList;
 import java.util.BitSet;
 import java.util.List;

@@ -1,12 +1,12 @@
 package io.stave.engine.enumeration;
 
-import io.stave.io.CrashState;
-import io.stave.io.SimulatedDirectory;
-import io.stave.io.StoreDirectory;
-import io.stave.io.StoreId;
-import io.stave.manifest.Manifest;
-import io.stave.manifest.ManifestFile;
-import io.stave.manifest.StoreSecret;
+import io.stave.engine.format.manifest.Manifest;
+import io.stave.engine.format.manifest.ManifestFile;
+import io.stave.engine.format.manifest.StoreSecret;
+import io.stave.engine.io.CrashState;
+import io.stave.engine.io.SimulatedDirectory;
+import io.stave.engine.io.StoreDirectory;
+import io.stave.engine.io.StoreId;
 import java.io.IOException;
 import java.util.function.UnaryOperator;
 

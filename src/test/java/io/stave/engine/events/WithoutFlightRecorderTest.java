@@ -5,7 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.stave.ClassPaths;
 import io.stave.Stave;
-import io.stave.io.ChildJvm;
+import io.stave.engine.io.ChildJvm;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;

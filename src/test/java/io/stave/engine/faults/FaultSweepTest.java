@@ -3,8 +3,8 @@ package io.stave.engine.faults;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.stave.Proof;
+import io.stave.engine.io.Fault;
 import io.stave.engine.support.Silence;
-import io.stave.io.Fault;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;

@@ -8,7 +8,7 @@ import io.stave.Stats;
 import io.stave.Stave;
 import io.stave.engine.Engine;
 import io.stave.engine.Inside;
-import io.stave.io.SimulatedDirectory;
+import io.stave.engine.io.SimulatedDirectory;
 import org.junit.jupiter.api.Test;
 
 class PeriodicSyncTest {

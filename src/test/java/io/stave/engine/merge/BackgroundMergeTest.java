@@ -15,13 +15,13 @@ import io.stave.Stave;
 import io.stave.engine.Engine;
 import io.stave.engine.Inside;
 import io.stave.engine.common.Worker;
+import io.stave.engine.io.CrashState;
+import io.stave.engine.io.Fault;
+import io.stave.engine.io.SimulatedDirectory;
 import io.stave.engine.model.Keys;
 import io.stave.engine.support.Background;
 import io.stave.engine.support.GateDirectory;
 import io.stave.engine.support.QuietLog;
-import io.stave.io.CrashState;
-import io.stave.io.Fault;
-import io.stave.io.SimulatedDirectory;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.time.LocalTime;
@@ -339,7 +339,7 @@ class BackgroundMergeTest {
         return deadest.fileName();
     }
 
-    private Stave halfDead(io.stave.io.StoreDirectory where) {
+    private Stave halfDead(io.stave.engine.io.StoreDirectory where) {
         Stave store = Engine.open(where, OPTIONS.mergePolicy(THRIFTY), true);
         for (int i = 0; i < 400; i++) {
             put(store, i, i, 500);

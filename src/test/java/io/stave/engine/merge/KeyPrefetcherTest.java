@@ -2,14 +2,14 @@ package io.stave.engine.merge;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
+import io.stave.engine.format.segment.RecordFormat;
+import io.stave.engine.format.segment.SegmentHeader;
+import io.stave.engine.format.segment.SegmentScanner;
+import io.stave.engine.io.ReadableFile;
+import io.stave.engine.io.SimulatedDirectory;
+import io.stave.engine.keydir.Fingerprint;
+import io.stave.engine.keydir.KeyHash;
 import io.stave.engine.support.LogFile;
-import io.stave.io.ReadableFile;
-import io.stave.io.SimulatedDirectory;
-import io.stave.keydir.Fingerprint;
-import io.stave.keydir.KeyHash;
-import io.stave.segment.RecordFormat;
-import io.stave.segment.SegmentHeader;
-import io.stave.segment.SegmentScanner;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;

@@ -9,12 +9,12 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.stave.Stave;
 import io.stave.StoreFailedException;
 import io.stave.engine.Engine;
+import io.stave.engine.format.manifest.ManifestFile;
+import io.stave.engine.io.CrashState;
+import io.stave.engine.io.SimulatedDirectory;
 import io.stave.engine.model.Keys;
 import io.stave.engine.support.GateDirectory;
 import io.stave.engine.support.GateDirectory.Act;
-import io.stave.io.CrashState;
-import io.stave.io.SimulatedDirectory;
-import io.stave.manifest.ManifestFile;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 

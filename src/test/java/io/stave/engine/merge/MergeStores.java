@@ -7,10 +7,10 @@ import io.stave.Options;
 import io.stave.SegmentStats;
 import io.stave.Stave;
 import io.stave.engine.Engine;
+import io.stave.engine.io.CrashState;
+import io.stave.engine.io.SimulatedDirectory;
 import io.stave.engine.model.Keys;
 import io.stave.engine.support.Silence;
-import io.stave.io.CrashState;
-import io.stave.io.SimulatedDirectory;
 import java.util.List;
 import org.junit.jupiter.api.BeforeAll;
 

@@ -4,14 +4,14 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.stave.engine.format.hint.HintFile;
+import io.stave.engine.format.manifest.ListedSegment;
+import io.stave.engine.format.segment.Segment;
+import io.stave.engine.io.SimulatedDirectory;
+import io.stave.engine.keydir.Fingerprint;
+import io.stave.engine.keydir.KeyHash;
 import io.stave.engine.segments.HintBuilder;
 import io.stave.engine.support.LogFile;
-import io.stave.hint.HintFile;
-import io.stave.io.SimulatedDirectory;
-import io.stave.keydir.Fingerprint;
-import io.stave.keydir.KeyHash;
-import io.stave.manifest.ListedSegment;
-import io.stave.segment.Segment;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
@@ -127,9 +127,9 @@ class TombstoneRuleTest {
 
     @Test
     void segmentThatIsNotSealedKeepsEveryTombstone() throws IOException {
-        io.stave.segment.SegmentAppender active = io.stave.segment.SegmentAppender.create(
+        io.stave.engine.format.segment.SegmentAppender active = io.stave.engine.format.segment.SegmentAppender.create(
                 directory,
-                new io.stave.segment.SegmentHeader(LogFile.STORE, 3, 1, 0),
+                new io.stave.engine.format.segment.SegmentHeader(LogFile.STORE, 3, 1, 0),
                 4096,
                 mapping -> {},
                 Runnable::run);

@@ -6,16 +6,16 @@ import static org.junit.jupiter.api.Assertions.assertNotNull;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 
 import io.stave.CorruptionException;
+import io.stave.engine.format.manifest.ListedSegment;
+import io.stave.engine.format.manifest.Manifest;
+import io.stave.engine.format.manifest.StoreSecret;
+import io.stave.engine.format.segment.ScanResult;
+import io.stave.engine.format.segment.SegmentHeader;
+import io.stave.engine.io.Mapping;
+import io.stave.engine.io.ReadableFile;
+import io.stave.engine.io.SimulatedDirectory;
 import io.stave.engine.segments.UnsealedSegment;
 import io.stave.engine.support.LogFile;
-import io.stave.io.Mapping;
-import io.stave.io.ReadableFile;
-import io.stave.io.SimulatedDirectory;
-import io.stave.manifest.ListedSegment;
-import io.stave.manifest.Manifest;
-import io.stave.manifest.StoreSecret;
-import io.stave.segment.ScanResult;
-import io.stave.segment.SegmentHeader;
 import java.io.IOException;
 import java.nio.file.NoSuchFileException;
 import java.util.ArrayList;
@@ -64,7 +64,7 @@ class LogTailerTest {
     private List<Long> replay(int i, long end) throws IOException {
         List<Long> sequences = new ArrayList<>();
         UnsealedSegment unsealed = tails.get(i);
-        try (ReadableFile file = directory.open(io.stave.segment.SegmentNames.segment(unsealed.id()))) {
+        try (ReadableFile file = directory.open(io.stave.engine.format.segment.SegmentNames.segment(unsealed.id()))) {
             Mapping mapping = file.map(end);
             ScanResult result = log.replay(unsealed, mapping, end, record -> sequences.add(record.sequence()));
             unsealed.show(end, Math.max(unsealed.lastShown(), result.maxSequence()));

@@ -1,8 +1,8 @@
 package io.stave.engine.recovery;
 
+import io.stave.engine.keydir.KeyHash;
+import io.stave.engine.keydir.NeedsChronicle;
 import io.stave.engine.support.Silence;
-import io.stave.keydir.KeyHash;
-import io.stave.keydir.NeedsChronicle;
 import java.io.IOException;
 import java.io.InputStream;
 import java.lang.reflect.InvocationTargetException;

@@ -6,10 +6,10 @@ import static org.junit.jupiter.api.Assertions.assertInstanceOf;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.stave.engine.common.KeydirMemory;
-import io.stave.io.SimulatedDirectory;
-import io.stave.keydir.CompactKeydir;
-import io.stave.keydir.InPlace;
-import io.stave.keydir.Location;
+import io.stave.engine.io.SimulatedDirectory;
+import io.stave.engine.keydir.CompactKeydir;
+import io.stave.engine.keydir.InPlace;
+import io.stave.engine.keydir.Location;
 import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;

@@ -3,8 +3,8 @@ package io.stave.engine.segments;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.stave.blob.BlobReference;
-import io.stave.keydir.Location;
+import io.stave.engine.format.blob.BlobReference;
+import io.stave.engine.keydir.Location;
 import org.junit.jupiter.api.Test;
 
 class LiveBlobsTest {

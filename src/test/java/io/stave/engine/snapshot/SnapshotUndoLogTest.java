@@ -5,9 +5,9 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.stave.engine.common.KeydirMemory;
-import io.stave.io.SimulatedDirectory;
-import io.stave.keydir.Location;
-import io.stave.keydir.TableMemory;
+import io.stave.engine.io.SimulatedDirectory;
+import io.stave.engine.keydir.Location;
+import io.stave.engine.keydir.TableMemory;
 import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.Random;

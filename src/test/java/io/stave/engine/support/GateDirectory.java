@@ -1,10 +1,10 @@
 package io.stave.engine.support;
 
-import io.stave.io.ForceFailedException;
-import io.stave.io.Mapping;
-import io.stave.io.ReadableFile;
-import io.stave.io.StoreDirectory;
-import io.stave.io.WritableFile;
+import io.stave.engine.io.ForceFailedException;
+import io.stave.engine.io.Mapping;
+import io.stave.engine.io.ReadableFile;
+import io.stave.engine.io.StoreDirectory;
+import io.stave.engine.io.WritableFile;
 import java.io.Closeable;
 import java.io.IOException;
 import java.nio.ByteBuffer;

@@ -1,13 +1,13 @@
 package io.stave.engine.support;
 
-import io.stave.io.SimulatedDirectory;
-import io.stave.io.StoreId;
-import io.stave.manifest.ListedSegment;
-import io.stave.segment.Digest;
-import io.stave.segment.RecordFormat;
-import io.stave.segment.SegmentHeader;
-import io.stave.segment.SegmentLink;
-import io.stave.segment.SegmentNames;
+import io.stave.engine.format.manifest.ListedSegment;
+import io.stave.engine.format.segment.Digest;
+import io.stave.engine.format.segment.RecordFormat;
+import io.stave.engine.format.segment.SegmentHeader;
+import io.stave.engine.format.segment.SegmentLink;
+import io.stave.engine.format.segment.SegmentNames;
+import io.stave.engine.io.SimulatedDirectory;
+import io.stave.engine.io.StoreId;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;

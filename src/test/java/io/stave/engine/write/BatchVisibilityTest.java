@@ -19,15 +19,15 @@ import io.stave.Snapshot;
 import io.stave.Stave;
 import io.stave.StoreFailedException;
 import io.stave.engine.Engine;
+import io.stave.engine.format.manifest.ManifestFile;
+import io.stave.engine.format.manifest.StoreSecret;
+import io.stave.engine.io.RealDirectory;
+import io.stave.engine.keydir.Fingerprint;
+import io.stave.engine.keydir.KeyHash;
 import io.stave.engine.support.Background;
 import io.stave.engine.support.GateDirectory;
 import io.stave.engine.support.GateDirectory.Act;
 import io.stave.engine.support.QuietLog;
-import io.stave.io.RealDirectory;
-import io.stave.keydir.Fingerprint;
-import io.stave.keydir.KeyHash;
-import io.stave.manifest.ManifestFile;
-import io.stave.manifest.StoreSecret;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
@@ -146,7 +146,7 @@ class BatchVisibilityTest {
     /** And not for what is noted of the records before they are published. */
     private static boolean forTheKeydir() {
         return StackWalker.getInstance()
-                .walk(frames -> frames.anyMatch(frame -> frame.getClassName().startsWith("io.stave.keydir.")));
+                .walk(frames -> frames.anyMatch(frame -> frame.getClassName().startsWith("io.stave.engine.keydir.")));
     }
 
     /** Holds the next allocation; those of a merge, or of a snapshot, come later and are let through. */

@@ -7,8 +7,8 @@ import static org.junit.jupiter.api.Assertions.assertSame;
 
 import io.stave.Durability;
 import io.stave.engine.common.KeyBytes;
+import io.stave.engine.keydir.Fingerprint;
 import io.stave.engine.log.GroupRecords;
-import io.stave.keydir.Fingerprint;
 import java.nio.ByteBuffer;
 import org.junit.jupiter.api.Test;
 

@@ -10,7 +10,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.stave.server.redis.RawClient;
 import io.stave.server.run.Server;
 import io.stave.server.run.TestServer;
-import io.stave.service.Namespace;
+import io.stave.server.service.Namespace;
 import io.vertx.core.json.JsonObject;
 import java.io.IOException;
 import java.io.OutputStream;

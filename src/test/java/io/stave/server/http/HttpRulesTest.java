@@ -8,7 +8,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.stave.server.run.Server;
 import io.stave.server.run.TestServer;
-import io.stave.service.Namespace;
+import io.stave.server.service.Namespace;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.Socket;

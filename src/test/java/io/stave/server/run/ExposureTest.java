@@ -5,10 +5,10 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.stave.Durability;
-import io.stave.server.common.Access;
-import io.stave.server.common.AccessException;
-import io.stave.server.common.Grant;
-import io.stave.server.common.Grant.Right;
+import io.stave.server.util.Access;
+import io.stave.server.util.AccessException;
+import io.stave.server.util.Grant;
+import io.stave.server.util.Grant.Right;
 import java.io.IOException;
 import java.nio.file.Path;
 import org.junit.jupiter.api.Test;

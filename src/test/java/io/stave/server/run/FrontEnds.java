@@ -1,15 +1,15 @@
 package io.stave.server.run;
 
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
-import io.stave.server.common.Access;
-import io.stave.server.common.Memory;
-import io.stave.server.common.Quotas;
-import io.stave.server.common.Shared;
-import io.stave.server.figures.Requests;
 import io.stave.server.http.HttpFrontEnd;
+import io.stave.server.metrics.Requests;
 import io.stave.server.redis.RedisFrontEnd;
 import io.stave.server.redis.commands.RedisCommands;
-import io.stave.service.KeyValueService;
+import io.stave.server.service.KeyValueService;
+import io.stave.server.util.Access;
+import io.stave.server.util.Memory;
+import io.stave.server.util.Quotas;
+import io.stave.server.util.Shared;
 import io.vertx.core.AbstractVerticle;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;

@@ -3,10 +3,10 @@ package io.stave.server.run;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.stave.Durability;
-import io.stave.replica.local.LocalStore;
-import io.stave.server.common.Access;
-import io.stave.service.KeyValueService;
-import io.stave.service.KeyValueService.Consistency;
+import io.stave.server.replica.local.LocalStore;
+import io.stave.server.service.KeyValueService;
+import io.stave.server.service.KeyValueService.Consistency;
+import io.stave.server.util.Access;
 import java.io.IOException;
 import java.lang.reflect.Proxy;
 import java.nio.file.Path;

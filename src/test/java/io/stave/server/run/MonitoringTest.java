@@ -6,9 +6,9 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.stave.Durability;
-import io.stave.backup.Schedule;
-import io.stave.cluster.Founding;
-import io.stave.cluster.NetworkTest;
+import io.stave.server.backup.Schedule;
+import io.stave.server.cluster.Founding;
+import io.stave.server.cluster.NetworkTest;
 import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
 import java.io.File;

@@ -5,11 +5,11 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.stave.Durability;
-import io.stave.replica.local.LocalStore;
-import io.stave.server.common.Access;
-import io.stave.server.common.Grant;
-import io.stave.server.common.Grant.Right;
-import io.stave.service.Namespace;
+import io.stave.server.replica.local.LocalStore;
+import io.stave.server.service.Namespace;
+import io.stave.server.util.Access;
+import io.stave.server.util.Grant;
+import io.stave.server.util.Grant.Right;
 import java.io.IOException;
 import java.net.http.HttpResponse;
 import java.nio.file.Path;

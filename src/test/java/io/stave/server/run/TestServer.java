@@ -1,7 +1,7 @@
 package io.stave.server.run;
 
 import io.stave.Durability;
-import io.stave.service.Namespace;
+import io.stave.server.service.Namespace;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;

@@ -1,6 +1,6 @@
 package io.stave.server.http.exchange;
 
-import io.stave.service.Value;
+import io.stave.server.service.Value;
 import io.vertx.core.buffer.Buffer;
 import java.util.Arrays;
 import java.util.concurrent.CompletableFuture;

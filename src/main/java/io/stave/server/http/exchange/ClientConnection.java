@@ -1,8 +1,8 @@
 package io.stave.server.http.exchange;
 
-import io.stave.server.common.Memory;
-import io.stave.server.common.Memory.Share;
-import io.stave.server.common.SparePlace;
+import io.stave.server.util.Memory;
+import io.stave.server.util.Memory.Share;
+import io.stave.server.util.SparePlace;
 import io.vertx.core.http.HttpConnection;
 import io.vertx.core.http.HttpVersion;
 import java.util.ArrayList;

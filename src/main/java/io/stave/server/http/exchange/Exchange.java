@@ -2,9 +2,9 @@ package io.stave.server.http.exchange;
 
 import io.netty.buffer.Unpooled;
 import io.netty.handler.codec.DecoderException;
-import io.stave.server.figures.Requests;
-import io.stave.service.ServiceException;
-import io.stave.service.ServiceException.Reason;
+import io.stave.server.metrics.Requests;
+import io.stave.server.service.ServiceException;
+import io.stave.server.service.ServiceException.Reason;
 import io.vertx.core.Context;
 import io.vertx.core.Handler;
 import io.vertx.core.MultiMap;

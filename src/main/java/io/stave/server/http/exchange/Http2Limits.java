@@ -9,7 +9,7 @@ import io.netty.handler.codec.http2.Http2Exception;
 import io.netty.handler.codec.http2.Http2FrameListenerDecorator;
 import io.netty.handler.codec.http2.Http2LocalFlowController;
 import io.netty.handler.codec.http2.Http2Stream;
-import io.stave.server.common.Memory.Share;
+import io.stave.server.util.Memory.Share;
 
 /**
  * Limits what Netty and Vert.x keep for a connection of HTTP/2 beside its requests. Bodies whose requests have to wait

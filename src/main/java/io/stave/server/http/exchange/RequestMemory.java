@@ -1,6 +1,6 @@
 package io.stave.server.http.exchange;
 
-import io.stave.server.common.Memory.Share;
+import io.stave.server.util.Memory.Share;
 import io.vertx.core.http.HttpServerRequest;
 import io.vertx.core.http.HttpVersion;
 import java.util.Map;

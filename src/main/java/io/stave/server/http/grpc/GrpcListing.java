@@ -1,8 +1,6 @@
 package io.stave.server.http.grpc;
 
 import com.google.protobuf.UnsafeByteOperations;
-import io.stave.server.common.Grant.Right;
-import io.stave.server.common.Shared;
 import io.stave.server.grpc.v1.Entry;
 import io.stave.server.grpc.v1.ListRequest;
 import io.stave.server.grpc.v1.ListResponse;
@@ -10,11 +8,13 @@ import io.stave.server.http.exchange.Exchange;
 import io.stave.server.http.exchange.MemoryQueue;
 import io.stave.server.http.routes.HashJson;
 import io.stave.server.http.routes.PageReader;
-import io.stave.service.KeyValueService.Consistency;
-import io.stave.service.KeyValueService.Item;
-import io.stave.service.KeyValueService.Page;
-import io.stave.service.Namespace;
-import io.stave.service.Value;
+import io.stave.server.service.KeyValueService.Consistency;
+import io.stave.server.service.KeyValueService.Item;
+import io.stave.server.service.KeyValueService.Page;
+import io.stave.server.service.Namespace;
+import io.stave.server.service.Value;
+import io.stave.server.util.Grant.Right;
+import io.stave.server.util.Shared;
 import io.vertx.core.Future;
 import org.jspecify.annotations.Nullable;
 

@@ -11,12 +11,12 @@ import io.stave.server.http.routes.HashJson;
 import io.stave.server.http.routes.Preconditions;
 import io.stave.server.http.routes.Representation;
 import io.stave.server.http.routes.ValueWriter;
-import io.stave.service.Command;
-import io.stave.service.Condition;
-import io.stave.service.KeyValueService.Consistency;
-import io.stave.service.Namespace;
-import io.stave.service.Transaction.Idempotency;
-import io.stave.service.Value;
+import io.stave.server.service.Command;
+import io.stave.server.service.Condition;
+import io.stave.server.service.KeyValueService.Consistency;
+import io.stave.server.service.Namespace;
+import io.stave.server.service.Transaction.Idempotency;
+import io.stave.server.service.Value;
 import java.time.Duration;
 import org.jspecify.annotations.Nullable;
 

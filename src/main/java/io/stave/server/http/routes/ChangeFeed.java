@@ -1,19 +1,19 @@
 package io.stave.server.http.routes;
 
 import com.fasterxml.jackson.core.JsonGenerator;
-import io.stave.server.common.Shared;
 import io.stave.server.http.exchange.AnswerJson;
 import io.stave.server.http.exchange.EventStream;
 import io.stave.server.http.exchange.Exchange;
 import io.stave.server.http.exchange.HttpException;
 import io.stave.server.http.exchange.MemoryQueue;
 import io.stave.server.http.exchange.RequestTarget;
-import io.stave.service.ChangedKeys;
-import io.stave.service.ChangedKeys.ChangedKey;
-import io.stave.service.ChangedKeys.Query;
-import io.stave.service.Namespace;
-import io.stave.service.ServiceException;
-import io.stave.service.Value;
+import io.stave.server.service.ChangedKeys;
+import io.stave.server.service.ChangedKeys.ChangedKey;
+import io.stave.server.service.ChangedKeys.Query;
+import io.stave.server.service.Namespace;
+import io.stave.server.service.ServiceException;
+import io.stave.server.service.Value;
+import io.stave.server.util.Shared;
 import io.vertx.core.http.HttpHeaders;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;

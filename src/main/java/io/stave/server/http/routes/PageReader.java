@@ -2,9 +2,9 @@ package io.stave.server.http.routes;
 
 import io.stave.server.http.exchange.Exchange;
 import io.stave.server.http.exchange.MemoryQueue;
-import io.stave.service.Key;
-import io.stave.service.KeyValueService.Item;
-import io.stave.service.KeyValueService.Page;
+import io.stave.server.service.Key;
+import io.stave.server.service.KeyValueService.Item;
+import io.stave.server.service.KeyValueService.Page;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.IntFunction;
 import java.util.function.ObjLongConsumer;

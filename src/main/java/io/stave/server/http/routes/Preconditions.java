@@ -2,8 +2,8 @@ package io.stave.server.http.routes;
 
 import io.stave.server.http.exchange.Exchange;
 import io.stave.server.http.exchange.HttpException;
-import io.stave.service.Condition;
-import io.stave.service.Value;
+import io.stave.server.service.Condition;
+import io.stave.server.service.Value;
 import io.vertx.core.http.HttpHeaders;
 import org.jspecify.annotations.Nullable;
 

@@ -1,7 +1,7 @@
 package io.stave.server.http.routes;
 
 import io.stave.server.http.exchange.HttpException;
-import io.stave.service.Value;
+import io.stave.server.service.Value;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 

@@ -1,9 +1,9 @@
 package io.stave.server.http.routes;
 
-import io.stave.server.common.Memory;
 import io.stave.server.http.exchange.Exchange;
 import io.stave.server.http.exchange.MemoryQueue;
-import io.stave.service.Value;
+import io.stave.server.service.Value;
+import io.stave.server.util.Memory;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 import java.util.function.Supplier;

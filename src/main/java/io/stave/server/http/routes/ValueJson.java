@@ -1,9 +1,9 @@
 package io.stave.server.http.routes;
 
 import com.fasterxml.jackson.core.JsonGenerator;
-import io.stave.service.Hash;
-import io.stave.service.Value;
-import io.stave.service.Value.Type;
+import io.stave.server.service.Hash;
+import io.stave.server.service.Value;
+import io.stave.server.service.Value.Type;
 import java.io.IOException;
 import java.time.Instant;
 

@@ -1,15 +1,15 @@
 package io.stave.server.http.routes;
 
-import io.stave.server.common.Shared;
 import io.stave.server.http.exchange.AnswerJson;
 import io.stave.server.http.exchange.Exchange;
 import io.stave.server.http.exchange.HttpException;
 import io.stave.server.http.exchange.MemoryQueue;
-import io.stave.service.Key;
-import io.stave.service.KeyValueService;
-import io.stave.service.KeyValueService.Consistency;
-import io.stave.service.KeyValueService.Download;
-import io.stave.service.Value;
+import io.stave.server.service.Key;
+import io.stave.server.service.KeyValueService;
+import io.stave.server.service.KeyValueService.Consistency;
+import io.stave.server.service.KeyValueService.Download;
+import io.stave.server.service.Value;
+import io.stave.server.util.Shared;
 import io.vertx.core.Future;
 import io.vertx.core.http.HttpHeaders;
 import io.vertx.core.http.HttpServerResponse;

@@ -1,9 +1,9 @@
 package io.stave.server.redis.channels;
 
-import io.stave.server.common.Memory.Block;
 import io.stave.server.redis.resp.Glob;
-import io.stave.service.KeyValueService;
-import io.stave.service.Message;
+import io.stave.server.service.KeyValueService;
+import io.stave.server.service.Message;
+import io.stave.server.util.Memory.Block;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.EnumMap;

@@ -1,9 +1,9 @@
 package io.stave.server.redis.channels;
 
-import io.stave.server.common.Memory.Block;
-import io.stave.server.common.Memory.Share;
 import io.stave.server.redis.resp.Output;
-import io.stave.service.Message;
+import io.stave.server.service.Message;
+import io.stave.server.util.Memory.Block;
+import io.stave.server.util.Memory.Share;
 import java.io.ByteArrayOutputStream;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;

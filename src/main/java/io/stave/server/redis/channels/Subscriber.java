@@ -1,8 +1,8 @@
 package io.stave.server.redis.channels;
 
-import io.stave.server.common.Memory.Share;
 import io.stave.server.redis.resp.Output;
-import io.stave.service.Message;
+import io.stave.server.service.Message;
+import io.stave.server.util.Memory.Share;
 import java.nio.ByteBuffer;
 import java.util.ArrayDeque;
 import java.util.EnumMap;

@@ -14,7 +14,7 @@ import io.stave.server.redis.resp.Parser;
 import io.stave.server.redis.resp.Reply;
 import io.stave.server.redis.resp.ReplyException;
 import io.stave.server.redis.resp.Words;
-import io.stave.service.Message;
+import io.stave.server.service.Message;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;

@@ -1,6 +1,5 @@
 package io.stave.server.redis.commands;
 
-import io.stave.server.common.Grant.Right;
 import io.stave.server.redis.Client;
 import io.stave.server.redis.Verb.Group;
 import io.stave.server.redis.Verb.Keys;
@@ -8,10 +7,11 @@ import io.stave.server.redis.Verbs;
 import io.stave.server.redis.resp.Reply;
 import io.stave.server.redis.resp.ReplyException;
 import io.stave.server.redis.resp.Words;
-import io.stave.service.KeyValueService;
-import io.stave.service.KeyValueService.Consistency;
-import io.stave.service.Namespace;
-import io.stave.service.Numbers;
+import io.stave.server.service.KeyValueService;
+import io.stave.server.service.KeyValueService.Consistency;
+import io.stave.server.service.Namespace;
+import io.stave.server.service.Numbers;
+import io.stave.server.util.Grant.Right;
 import java.util.stream.Collectors;
 
 /** Commands about the connection: who is at its end, and how he wants to be spoken to. */

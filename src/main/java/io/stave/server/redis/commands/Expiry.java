@@ -3,8 +3,8 @@ package io.stave.server.redis.commands;
 import io.stave.server.redis.Client;
 import io.stave.server.redis.resp.ReplyException;
 import io.stave.server.redis.resp.Words;
-import io.stave.service.Command;
-import io.stave.service.Value;
+import io.stave.server.service.Command;
+import io.stave.server.service.Value;
 import java.util.concurrent.TimeUnit;
 
 /** Points in time as commands name them, in milliseconds since 1970. */

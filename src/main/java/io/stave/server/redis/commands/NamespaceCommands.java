@@ -1,7 +1,5 @@
 package io.stave.server.redis.commands;
 
-import io.stave.server.common.Grant.Right;
-import io.stave.server.common.Memory.Share;
 import io.stave.server.redis.Client;
 import io.stave.server.redis.Clients;
 import io.stave.server.redis.Clients.Place;
@@ -14,10 +12,12 @@ import io.stave.server.redis.resp.Output;
 import io.stave.server.redis.resp.Parser;
 import io.stave.server.redis.resp.ReplyException;
 import io.stave.server.redis.resp.Words;
-import io.stave.service.KeyValueService;
-import io.stave.service.KeyValueService.Item;
-import io.stave.service.KeyValueService.Page;
-import io.stave.service.Namespace;
+import io.stave.server.service.KeyValueService;
+import io.stave.server.service.KeyValueService.Item;
+import io.stave.server.service.KeyValueService.Page;
+import io.stave.server.service.Namespace;
+import io.stave.server.util.Grant.Right;
+import io.stave.server.util.Memory.Share;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Iterator;

@@ -1,6 +1,6 @@
 package io.stave.server.redis.commands;
 
-import io.stave.server.figures.Requests;
+import io.stave.server.metrics.Requests;
 import io.stave.server.redis.Verbs;
 import io.stave.server.redis.channels.Channels;
 import io.stave.server.redis.scripts.ScriptCommands;

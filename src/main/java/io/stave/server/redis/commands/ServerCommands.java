@@ -1,6 +1,5 @@
 package io.stave.server.redis.commands;
 
-import io.stave.server.common.Grant.Right;
 import io.stave.server.redis.Client;
 import io.stave.server.redis.Verb;
 import io.stave.server.redis.Verb.Group;
@@ -14,6 +13,7 @@ import io.stave.server.redis.resp.Parser;
 import io.stave.server.redis.resp.Reply;
 import io.stave.server.redis.resp.ReplyException;
 import io.stave.server.redis.resp.Words;
+import io.stave.server.util.Grant.Right;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;

@@ -1,6 +1,5 @@
 package io.stave.server.redis.commands;
 
-import io.stave.server.common.Grant.Right;
 import io.stave.server.redis.Client;
 import io.stave.server.redis.TransactionQueue;
 import io.stave.server.redis.Verb.Group;
@@ -8,10 +7,11 @@ import io.stave.server.redis.Verb.Keys;
 import io.stave.server.redis.Verbs;
 import io.stave.server.redis.resp.ReplyException;
 import io.stave.server.redis.resp.Words;
-import io.stave.service.KeyValueService.Consistency;
-import io.stave.service.Transaction;
-import io.stave.service.Transaction.Outcome;
-import io.stave.service.Transaction.Requirement;
+import io.stave.server.service.KeyValueService.Consistency;
+import io.stave.server.service.Transaction;
+import io.stave.server.service.Transaction.Outcome;
+import io.stave.server.service.Transaction.Requirement;
+import io.stave.server.util.Grant.Right;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 

@@ -1,7 +1,7 @@
 package io.stave.server.redis.resp;
 
-import io.stave.server.common.AccessException;
-import io.stave.service.ServiceException;
+import io.stave.server.service.ServiceException;
+import io.stave.server.util.AccessException;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
 

@@ -1,7 +1,7 @@
 package io.stave.server.redis.resp;
 
-import io.stave.server.common.Memory;
-import io.stave.service.Value;
+import io.stave.server.service.Value;
+import io.stave.server.util.Memory;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.Arrays;

@@ -1,8 +1,8 @@
 package io.stave.server.redis.resp;
 
 import io.netty.buffer.ByteBuf;
-import io.stave.server.common.Memory;
-import io.stave.server.common.Memory.Share;
+import io.stave.server.util.Memory;
+import io.stave.server.util.Memory.Share;
 import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 

@@ -1,10 +1,10 @@
 package io.stave.server.redis.resp;
 
 import io.stave.server.redis.LongWrite;
-import io.stave.service.Key;
-import io.stave.service.Namespace;
-import io.stave.service.Numbers;
-import io.stave.service.Value;
+import io.stave.server.service.Key;
+import io.stave.server.service.Namespace;
+import io.stave.server.service.Numbers;
+import io.stave.server.service.Value;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 import java.util.List;

@@ -1,8 +1,8 @@
 package io.stave.server.redis.scripts;
 
-import io.stave.server.lua.LuaString;
-import io.stave.server.lua.Script;
-import io.stave.server.lua.Script.SyntaxException;
+import io.stave.server.redis.lua.LuaString;
+import io.stave.server.redis.lua.Script;
+import io.stave.server.redis.lua.Script.SyntaxException;
 import io.stave.server.redis.resp.ReplyException;
 import java.nio.charset.StandardCharsets;
 import java.security.MessageDigest;

@@ -1,14 +1,14 @@
 package io.stave.server.redis.scripts;
 
-import io.stave.server.lua.Arguments;
-import io.stave.server.lua.Function;
-import io.stave.server.lua.LuaError;
-import io.stave.server.lua.LuaString;
-import io.stave.server.lua.Numbers;
-import io.stave.server.lua.Operators;
-import io.stave.server.lua.Run;
-import io.stave.server.lua.Table;
-import io.stave.server.lua.library.BaseLibrary;
+import io.stave.server.redis.lua.Arguments;
+import io.stave.server.redis.lua.Function;
+import io.stave.server.redis.lua.LuaError;
+import io.stave.server.redis.lua.LuaString;
+import io.stave.server.redis.lua.Numbers;
+import io.stave.server.redis.lua.Operators;
+import io.stave.server.redis.lua.Run;
+import io.stave.server.redis.lua.Table;
+import io.stave.server.redis.lua.library.BaseLibrary;
 import io.stave.server.redis.resp.Words;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;

@@ -1,11 +1,11 @@
 package io.stave.server.redis.scripts;
 
-import static io.stave.server.lua.Nil.NIL;
+import static io.stave.server.redis.lua.Nil.NIL;
 
-import io.stave.server.lua.LuaString;
-import io.stave.server.lua.Numbers;
-import io.stave.server.lua.Run;
-import io.stave.server.lua.Table;
+import io.stave.server.redis.lua.LuaString;
+import io.stave.server.redis.lua.Numbers;
+import io.stave.server.redis.lua.Run;
+import io.stave.server.redis.lua.Table;
 import java.io.ByteArrayOutputStream;
 import java.nio.charset.StandardCharsets;
 

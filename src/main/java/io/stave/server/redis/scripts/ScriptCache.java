@@ -1,6 +1,6 @@
 package io.stave.server.redis.scripts;
 
-import io.stave.server.lua.LuaString;
+import io.stave.server.redis.lua.LuaString;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.Locale;

@@ -1,9 +1,5 @@
 package io.stave.server.redis.scripts;
 
-import io.stave.server.common.AccessException;
-import io.stave.server.common.Grant;
-import io.stave.server.common.Grant.Right;
-import io.stave.server.common.Shared;
 import io.stave.server.redis.Client;
 import io.stave.server.redis.IncomingValue;
 import io.stave.server.redis.TransactionQueue;
@@ -14,10 +10,14 @@ import io.stave.server.redis.resp.ErrorLines;
 import io.stave.server.redis.resp.Output;
 import io.stave.server.redis.resp.ReplyException;
 import io.stave.server.redis.resp.Words;
-import io.stave.service.Namespace;
-import io.stave.service.Procedure;
-import io.stave.service.ServiceException;
-import io.stave.service.Transaction.Outcome;
+import io.stave.server.service.Namespace;
+import io.stave.server.service.Procedure;
+import io.stave.server.service.ServiceException;
+import io.stave.server.service.Transaction.Outcome;
+import io.stave.server.util.AccessException;
+import io.stave.server.util.Grant;
+import io.stave.server.util.Grant.Right;
+import io.stave.server.util.Shared;
 import java.util.List;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;

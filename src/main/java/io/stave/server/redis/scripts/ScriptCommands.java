@@ -1,17 +1,17 @@
 package io.stave.server.redis.scripts;
 
-import io.stave.server.common.Grant;
-import io.stave.server.common.Grant.Right;
-import io.stave.server.lua.LuaString;
 import io.stave.server.redis.Client;
 import io.stave.server.redis.Verb.Group;
 import io.stave.server.redis.Verb.Keys;
 import io.stave.server.redis.Verbs;
+import io.stave.server.redis.lua.LuaString;
 import io.stave.server.redis.resp.ReplyException;
 import io.stave.server.redis.resp.Words;
-import io.stave.service.Key;
-import io.stave.service.Namespace;
-import io.stave.service.Procedure.Call;
+import io.stave.server.service.Key;
+import io.stave.server.service.Namespace;
+import io.stave.server.service.Procedure.Call;
+import io.stave.server.util.Grant;
+import io.stave.server.util.Grant.Right;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;

@@ -1,8 +1,8 @@
 package io.stave.server.redis.scripts;
 
-import io.stave.server.common.Grant;
-import io.stave.server.common.Grant.Right;
-import io.stave.service.Namespace;
+import io.stave.server.service.Namespace;
+import io.stave.server.util.Grant;
+import io.stave.server.util.Grant.Right;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.DataInputStream;

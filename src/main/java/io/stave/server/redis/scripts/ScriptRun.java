@@ -1,11 +1,11 @@
 package io.stave.server.redis.scripts;
 
-import io.stave.server.lua.Run;
-import io.stave.server.lua.StoppedException;
-import io.stave.server.lua.Table;
+import io.stave.server.redis.lua.Run;
+import io.stave.server.redis.lua.StoppedException;
+import io.stave.server.redis.lua.Table;
 import io.stave.server.redis.resp.Output;
 import io.stave.server.redis.resp.Words;
-import io.stave.service.Namespace;
+import io.stave.server.service.Namespace;
 
 /** One run of a script for a client, with the commands that it may use. */
 final class ScriptRun extends Run {

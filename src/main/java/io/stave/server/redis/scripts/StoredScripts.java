@@ -1,13 +1,13 @@
 package io.stave.server.redis.scripts;
 
-import io.stave.server.lua.LuaString;
-import io.stave.service.Command;
-import io.stave.service.Condition;
-import io.stave.service.Key;
-import io.stave.service.KeyValueService;
-import io.stave.service.KeyValueService.Consistency;
-import io.stave.service.Transaction;
-import io.stave.service.Value;
+import io.stave.server.redis.lua.LuaString;
+import io.stave.server.service.Command;
+import io.stave.server.service.Condition;
+import io.stave.server.service.Key;
+import io.stave.server.service.KeyValueService;
+import io.stave.server.service.KeyValueService.Consistency;
+import io.stave.server.service.Transaction;
+import io.stave.server.service.Value;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.Arrays;

@@ -40,7 +40,7 @@ import io.stave.server.grpc.v1.WatchResponse;
 import io.stave.server.redis.RawClient;
 import io.stave.server.run.Server;
 import io.stave.server.run.TestServer;
-import io.stave.service.Namespace;
+import io.stave.server.service.Namespace;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.charset.StandardCharsets;

@@ -10,9 +10,9 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.stave.server.http.exchange.HttpException;
 import io.stave.server.http.exchange.RequestTarget;
-import io.stave.service.Command;
-import io.stave.service.Namespace;
-import io.stave.service.ServiceException;
+import io.stave.server.service.Command;
+import io.stave.server.service.Namespace;
+import io.stave.server.service.ServiceException;
 import java.util.ArrayList;
 import java.util.Base64;
 import java.util.HexFormat;

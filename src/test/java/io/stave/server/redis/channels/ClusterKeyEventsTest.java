@@ -1,13 +1,13 @@
 package io.stave.server.redis.channels;
 
-import static io.stave.cluster.TestNodes.until;
+import static io.stave.server.cluster.TestNodes.until;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.stave.Durability;
-import io.stave.cluster.ClusterClient;
-import io.stave.cluster.Founding;
-import io.stave.cluster.NetworkTest;
-import io.stave.cluster.TestNodes;
+import io.stave.server.cluster.ClusterClient;
+import io.stave.server.cluster.Founding;
+import io.stave.server.cluster.NetworkTest;
+import io.stave.server.cluster.TestNodes;
 import io.stave.server.redis.RawClient;
 import io.stave.server.run.Server;
 import io.stave.server.run.TestServer;

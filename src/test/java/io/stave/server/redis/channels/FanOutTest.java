@@ -5,11 +5,11 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.stave.server.common.Memory;
-import io.stave.server.common.Memory.Share;
 import io.stave.server.redis.resp.Output;
-import io.stave.service.Message;
-import io.stave.service.Namespace;
+import io.stave.server.service.Message;
+import io.stave.server.service.Namespace;
+import io.stave.server.util.Memory;
+import io.stave.server.util.Memory.Share;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;

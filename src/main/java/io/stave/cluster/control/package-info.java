@@ -1,8 +1,0 @@
-/**
- * Decides who is in the cluster, who votes, and which nodes have which shards:
- * {@link io.stave.cluster.control.Controller} asks planners, and does what they want.
- */
-@NullMarked
-package io.stave.cluster.control;
-
-import org.jspecify.annotations.NullMarked;

@@ -1,8 +1,0 @@
-/**
- * A replica and its part in the group that agrees on its log: {@link io.stave.cluster.group.Member}. Raft is that of
- * SOFAJRaft; its log lies in a store of Stave ({@link io.stave.cluster.group.RaftLog}).
- */
-@NullMarked
-package io.stave.cluster.group;
-
-import org.jspecify.annotations.NullMarked;

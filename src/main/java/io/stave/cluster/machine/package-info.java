@@ -1,5 +1,0 @@
-/** What a node asks of its machine: the time, space, small files and directories. */
-@NullMarked
-package io.stave.cluster.machine;
-
-import org.jspecify.annotations.NullMarked;

@@ -1,0 +1,58 @@
+package io.stave.engine.format.hint;
+
+import io.stave.CorruptionException;
+import io.stave.FormatVersionException;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A hint is missing or cannot be used; the message says why. Checked, because it is never fatal: whoever gets it reads
+ * the segment instead.
+ */
+public final class BadHintException extends Exception {
+
+    private static final long serialVersionUID = 1L;
+
+    /** The offset of the format version in every file. */
+    private static final long VERSION_OFFSET = 8;
+
+    private final long offset;
+    private final String expected;
+    private final String actual;
+
+    BadHintException(String file, String reason) {
+        this(file, reason, null);
+    }
+
+    BadHintException(String file, String reason, @Nullable Throwable cause) {
+        super(file + ": " + reason, cause);
+        CorruptionException damage = cause instanceof CorruptionException corruption ? corruption : null;
+        boolean newer = cause instanceof FormatVersionException;
+        this.offset = damage == null ? newer ? VERSION_OFFSET : 0 : damage.offset();
+        this.expected = damage == null
+                ? newer ? "a format version that this release reads" : "a hint of this segment"
+                : damage.expected();
+        this.actual = damage == null ? reason : damage.actual();
+    }
+
+    BadHintException(String file, String reason, long offset, String expected, String actual) {
+        super(file + ": " + reason);
+        this.offset = offset;
+        this.expected = expected;
+        this.actual = actual;
+    }
+
+    /** The offset in the file at which something is wrong. */
+    public long offset() {
+        return offset;
+    }
+
+    /** What should be there. */
+    public String expected() {
+        return expected;
+    }
+
+    /** What is there. */
+    public String actual() {
+        return actual;
+    }
+}

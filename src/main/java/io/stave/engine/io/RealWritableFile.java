@@ -1,0 +1,52 @@
+package io.stave.engine.io;
+
+import java.io.IOException;
+import java.nio.ByteBuffer;
+
+/** A file of the real file system, open for writing. */
+final class RealWritableFile implements WritableFile {
+    private final String name;
+    private final NamedFile file;
+    private final PositionalChannel channel;
+    private final OverwriteWindow window;
+
+    RealWritableFile(String name, NamedFile file, PositionalChannel channel) {
+        this.name = name;
+        this.file = file;
+        this.channel = channel;
+        this.window = new OverwriteWindow(file, channel);
+    }
+
+    @Override
+    public String name() {
+        return name;
+    }
+
+    @Override
+    public void write(ByteBuffer source, long position) throws IOException {
+        channel.write(source, position);
+    }
+
+    @Override
+    public void overwrite(ByteBuffer source, long position) throws IOException {
+        window.write(source, position);
+    }
+
+    @Override
+    public void extend(long length) throws IOException {
+        if (channel.length() < length && !file.lengthen(length)) {
+            channel.write(ByteBuffer.allocate(1), length - 1);
+        }
+    }
+
+    @Override
+    public void force() throws IOException {
+        channel.force(false);
+    }
+
+    @Override
+    public void close() throws IOException {
+        window.close();
+        channel.close();
+    }
+}

@@ -1,5 +1,0 @@
-/** The MANIFEST: the list of everything that exists in a store, and how it is replaced in one step. */
-@NullMarked
-package io.stave.manifest;
-
-import org.jspecify.annotations.NullMarked;

@@ -1,8 +1,0 @@
-/**
- * A server on its own: {@link io.stave.replica.local.LocalStore} is the service, and its store the log. It also tells
- * clients of the latest changes.
- */
-@NullMarked
-package io.stave.replica.local;
-
-import org.jspecify.annotations.NullMarked;

@@ -1,0 +1,261 @@
+package io.stave.server.backup;
+
+import com.fasterxml.jackson.core.JsonFactory;
+import com.fasterxml.jackson.core.JsonGenerator;
+import com.fasterxml.jackson.core.JsonParser;
+import com.fasterxml.jackson.core.JsonToken;
+import io.stave.server.backup.BackupException.Reason;
+import java.io.ByteArrayOutputStream;
+import java.io.IOException;
+import java.time.DateTimeException;
+import java.time.Duration;
+import java.time.Instant;
+import java.time.ZoneOffset;
+import java.time.format.DateTimeFormatter;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
+
+/**
+ * What a backup consists of. It is a JSON document whose name has its checksum. Names may be added to it; a release
+ * that does not know them passes over them.
+ *
+ * @param time the data has all that was acknowledged before
+ * @param server which server or cluster it comes from: eight hexadecimal digits
+ * @param node which machine
+ * @param release the release of Stave that has written it
+ * @param version the last version in the data
+ * @param keep how long it is kept; zero until somebody deletes it
+ * @param shards the shards of a cluster whose nodes have stored one part each; none if all data is in one store
+ */
+public record Backup(
+        Instant time,
+        String server,
+        String node,
+        String release,
+        long version,
+        Duration keep,
+        List<StoredFile> files,
+        List<StoredShard> shards) {
+
+    /** What there is: when, whose, and the checksum of the document. */
+    static final Pattern ID = Pattern.compile("\\d{8}T\\d{9}Z-[0-9a-f]{8}-[0-9a-f]{16}");
+
+    private static final JsonFactory JSON = new JsonFactory();
+    private static final DateTimeFormatter TIME =
+            DateTimeFormatter.ofPattern("yyyyMMdd'T'HHmmssSSS'Z'").withZone(ZoneOffset.UTC);
+    private static final int SUM = 16;
+
+    /** One with all data at one place. */
+    Backup(
+            Instant time,
+            String server,
+            String node,
+            String release,
+            long version,
+            Duration keep,
+            List<StoredFile> files) {
+        this(time, server, node, release, version, keep, files, List.of());
+    }
+
+    /** The same with other files. */
+    Backup with(List<StoredFile> others) {
+        return new Backup(time, server, node, release, version, keep, others, shards);
+    }
+
+    /** The files that a node has stored. */
+    Stream<StoredFile> filesOf(String name) {
+        if (shards.isEmpty()) {
+            return node.equals(name) ? files.stream() : Stream.empty();
+        }
+        List<String> directories = shards.stream()
+                .filter(shard -> shard.node().equals(name))
+                .map(StoredShard::directory)
+                .toList();
+        return files.stream().filter(file -> directories.stream().anyMatch(file.path()::startsWith));
+    }
+
+    /** Whether it need not be kept any longer at this age. */
+    boolean isOver(Duration age) {
+        return !keep.isZero() && age.compareTo(keep) > 0;
+    }
+
+    /** {@return the bytes of all its files} */
+    public long bytes() {
+        return files.stream().mapToLong(StoredFile::length).sum();
+    }
+
+    /** When a backup was taken, to the millisecond. */
+    static Instant time(String id) {
+        return TIME.parse(id.substring(0, id.indexOf('-')), Instant::from);
+    }
+
+    /** Which server it is of. */
+    static String server(String id) {
+        return id.split("-")[1];
+    }
+
+    /** The name of this one, whose document is given. */
+    String id(byte[] document) {
+        return TIME.format(time) + "-" + server + "-" + Checksums.of(document).substring(0, SUM);
+    }
+
+    byte[] document() {
+        ByteArrayOutputStream out = new ByteArrayOutputStream();
+        try (JsonGenerator json = JSON.createGenerator(out)) {
+            json.useDefaultPrettyPrinter();
+            json.writeStartObject();
+            json.writeNumberField("format", Repository.FORMAT);
+            json.writeStringField("time", time.toString());
+            json.writeStringField("server", server);
+            json.writeStringField("node", node);
+            json.writeStringField("release", release);
+            json.writeNumberField("version", version);
+            json.writeNumberField("keep_seconds", keep.toSeconds());
+            if (!shards.isEmpty()) {
+                json.writeArrayFieldStart("shards");
+                for (StoredShard shard : shards) {
+                    json.writeStartObject();
+                    json.writeNumberField("number", shard.number());
+                    json.writeNumberField("from", shard.from());
+                    json.writeNumberField("to", shard.to());
+                    json.writeStringField("node", shard.node());
+                    json.writeNumberField("version", shard.version());
+                    json.writeEndObject();
+                }
+                json.writeEndArray();
+            }
+            json.writeArrayFieldStart("files");
+            for (StoredFile file : files) {
+                json.writeStartObject();
+                json.writeStringField("path", file.path());
+                json.writeNumberField("length", file.length());
+                json.writeStringField("sha256", file.sha256());
+                json.writeStringField("stamp", file.stamp());
+                json.writeEndObject();
+            }
+            json.writeEndArray();
+            json.writeEndObject();
+        } catch (IOException e) {
+            throw new IllegalStateException("memory takes everything", e);
+        }
+        return out.toByteArray();
+    }
+
+    /**
+     * Reads a document that has its checksum in its name.
+     *
+     * @throws BackupException if it is damaged, or of a newer release
+     */
+    static Backup read(String id, byte[] document) {
+        if (!id.endsWith(Checksums.of(document).substring(0, SUM))) {
+            throw new BackupException(
+                    Reason.DAMAGED, "the backup " + id + " is damaged: its list of files is not what was written");
+        }
+        return read(document);
+    }
+
+    static Backup read(byte[] document) {
+        try (JsonParser json = JSON.createParser(document)) {
+            Fields fields = new Fields();
+            for (json.nextToken(); json.nextToken() == JsonToken.FIELD_NAME; ) {
+                fields.read(json);
+            }
+            return new Backup(
+                    fields.time,
+                    fields.server,
+                    fields.node,
+                    fields.release,
+                    fields.version,
+                    Duration.ofSeconds(fields.keep),
+                    List.copyOf(fields.files),
+                    List.copyOf(fields.shards));
+        } catch (IOException | DateTimeException | NumberFormatException e) {
+            throw new BackupException(Reason.DAMAGED, "a list of files is damaged: " + e.getMessage(), e);
+        }
+    }
+
+    private static final class Fields {
+        private Instant time = Instant.EPOCH;
+        private String server = "";
+        private String node = "";
+        private String release = "";
+        private long version;
+        private long keep;
+        private final List<StoredFile> files = new ArrayList<>();
+        private final List<StoredShard> shards = new ArrayList<>();
+
+        void read(JsonParser json) throws IOException {
+            String name = json.currentName();
+            JsonToken value = json.nextToken();
+            switch (name) {
+                case "format" -> Repository.refuseNewer(json.getIntValue());
+                case "time" -> time = Instant.parse(json.getText());
+                case "server" -> server = json.getText();
+                case "node" -> node = json.getText();
+                case "release" -> release = json.getText();
+                case "version" -> version = json.getLongValue();
+                case "keep_seconds" -> keep = json.getLongValue();
+                case "files" -> {
+                    while (json.nextToken() == JsonToken.START_OBJECT) {
+                        files.add(file(object(json)));
+                    }
+                }
+                case "shards" -> {
+                    while (json.nextToken() == JsonToken.START_OBJECT) {
+                        shards.add(shard(object(json)));
+                    }
+                }
+                default -> {
+                    if (value.isStructStart()) {
+                        json.skipChildren();
+                    }
+                }
+            }
+        }
+
+        /** The fields of an object but for those that have fields themselves. */
+        private static Map<String, String> object(JsonParser json) throws IOException {
+            Map<String, String> fields = new HashMap<>();
+            while (json.nextToken() == JsonToken.FIELD_NAME) {
+                String name = json.currentName();
+                if (json.nextToken().isStructStart()) {
+                    json.skipChildren();
+                } else {
+                    fields.put(name, json.getText());
+                }
+            }
+            return fields;
+        }
+
+        private static String text(Map<String, String> fields, String name) {
+            return fields.getOrDefault(name, "");
+        }
+
+        private static long number(Map<String, String> fields, String name) {
+            return Long.parseLong(fields.getOrDefault(name, "0"));
+        }
+
+        private static StoredShard shard(Map<String, String> fields) {
+            return new StoredShard(
+                    (int) number(fields, "number"),
+                    (int) number(fields, "from"),
+                    (int) number(fields, "to"),
+                    text(fields, "node"),
+                    number(fields, "version"));
+        }
+
+        private static StoredFile file(Map<String, String> fields) throws IOException {
+            String path = text(fields, "path");
+            if (path.isEmpty()
+                    || path.startsWith("/")
+                    || List.of(path.split("/")).contains("..")) {
+                throw new IOException("'" + path + "' lies outside of a server's directory");
+            }
+            return new StoredFile(path, number(fields, "length"), text(fields, "sha256"), text(fields, "stamp"));
+        }
+    }
+}

@@ -1,0 +1,79 @@
+package io.stave.server.backup;
+
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.List;
+import java.util.concurrent.CancellationException;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.Future;
+import java.util.concurrent.TimeUnit;
+
+/** Works on several files at a time, since one connection is seldom as fast as the network. */
+final class Parallel {
+
+    private static final int THREADS = 4;
+    private static final long PATIENCE_SECONDS = 60;
+
+    private Parallel() {}
+
+    /** What is to be done with each. */
+    interface Work<T> {
+        void run(T item) throws IOException;
+    }
+
+    /**
+     * Does it with all, or until the first failure, which is thrown when nobody works any more.
+     *
+     * @throws UncheckedIOException if the work has thrown an {@link IOException}
+     * @throws CancellationException if the calling thread was interrupted
+     */
+    static <T> void each(Collection<T> items, Work<T> work) {
+        ExecutorService pool = Executors.newFixedThreadPool(THREADS, task -> {
+            Thread thread = new Thread(task, "stave-backup-copy");
+            thread.setDaemon(true);
+            return thread;
+        });
+        try {
+            List<Future<?>> ends = new ArrayList<>();
+            for (T item : items) {
+                ends.add(pool.submit(() -> {
+                    work.run(item);
+                    return null;
+                }));
+            }
+            for (Future<?> end : ends) {
+                Object unused = end.get();
+            }
+        } catch (ExecutionException e) {
+            if (e.getCause() instanceof IOException failure) {
+                throw new UncheckedIOException(failure);
+            }
+            if (e.getCause() instanceof RuntimeException failure) {
+                throw failure;
+            }
+            throw new IllegalStateException(e.getCause());
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+            throw new CancellationException("the backup was broken off");
+        } finally {
+            stop(pool);
+        }
+    }
+
+    private static void stop(ExecutorService pool) {
+        var unused = pool.shutdownNow();
+        boolean interrupted = Thread.interrupted();
+        try {
+            boolean unusedToo = pool.awaitTermination(PATIENCE_SECONDS, TimeUnit.SECONDS);
+        } catch (InterruptedException e) {
+            interrupted = true;
+        }
+        if (interrupted) {
+            Thread.currentThread().interrupt();
+        }
+    }
+}

@@ -1,0 +1,135 @@
+package io.stave.server.cluster;
+
+import io.micrometer.core.instrument.FunctionCounter;
+import io.micrometer.core.instrument.Gauge;
+import io.micrometer.core.instrument.MeterRegistry;
+import io.micrometer.core.instrument.TimeGauge;
+import io.micrometer.core.instrument.binder.BaseUnits;
+import io.micrometer.core.instrument.binder.MeterBinder;
+import io.stave.StaveException;
+import io.stave.server.cluster.group.Comparison;
+import io.stave.server.cluster.group.GroupContext;
+import io.stave.server.cluster.group.Leadership;
+import io.stave.server.cluster.members.Members;
+import io.stave.server.cluster.route.Shards;
+import io.stave.server.cluster.route.Supervisor;
+import io.stave.server.service.MemberState;
+import io.stave.server.service.MemberState.Data;
+import io.stave.server.service.ShardInfo;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Predicate;
+import java.util.function.Supplier;
+
+/** The figures of the cluster as this node sees it, as Micrometer meters named {@code stave.cluster.*}. */
+final class ClusterMetrics implements MeterBinder {
+
+    private final GroupContext context;
+    private final Supervisor supervisor;
+    private final Members members;
+    private final Shards shards;
+
+    ClusterMetrics(Shards shards, Members members) {
+        this.shards = shards;
+        this.context = shards.home().context();
+        this.supervisor = shards.home().supervisor();
+        this.members = members;
+    }
+
+    @Override
+    public void bindTo(MeterRegistry registry) {
+        gauge(registry, "members", "members", "Members of the cluster", () -> members.list()
+                .size());
+        gauge(registry, "answering.members", "members", "Members that answer", () -> count(MemberState::answers));
+        gauge(
+                registry,
+                "different.members",
+                "members",
+                "Members whose data is not that of the others: raise an alarm if it is not 0",
+                () -> count(member -> member.data() == Data.DIFFERENT));
+        gauge(registry, "shards", "shards", "Shards that the data lies in", () -> shards.list()
+                .size());
+        gauge(
+                registry,
+                "unled.shards",
+                "shards",
+                "Shards that no node leads as far as this one knows, so that their keys cannot be used",
+                () -> shards.list().stream().filter(shard -> !shard.isLed()).count());
+        gauge(
+                registry,
+                "underreplicated.shards",
+                "shards",
+                "Shards with fewer working replicas than they should have",
+                () -> ShardInfo.underReplicated(members.list(), shards.list()).size());
+        gauge(
+                registry,
+                "handoffs",
+                "handoffs",
+                "Writes that this node keeps until somebody leads the cluster",
+                () -> self().handOffs());
+        gauge(
+                registry,
+                "refused.handoffs",
+                "handoffs",
+                "Writes that it keeps because they came too late: 'stave cluster handoffs' lists them",
+                () -> self().refusedHandOffs());
+        gauge(
+                registry,
+                "leads",
+                "",
+                "Whether this node leads, 0 or 1",
+                () -> supervisor.member().leads() ? 1 : 0);
+        gauge(registry, "votes", "", "Whether this node votes, 0 or 1", () -> self().votes() ? 1 : 0);
+        gauge(
+                registry,
+                "takes.part",
+                "",
+                "Whether nothing keeps this node from its work, 0 or 1",
+                () -> supervisor.problem().isEmpty() ? 1 : 0);
+        gauge(registry, "behind", "entries", "Entries that this node has not applied yet", () -> self().behind());
+        TimeGauge.builder("stave.cluster.behind.time", () -> self().behindMillis(), TimeUnit.MILLISECONDS)
+                .description("Time of the log that this node is behind")
+                .register(registry);
+        TimeGauge.builder("stave.cluster.clock.ahead", () -> self().clockMillis(), TimeUnit.MILLISECONDS)
+                .description("How far this node's clock is ahead of the cluster's time")
+                .register(registry);
+        TimeGauge.builder("stave.cluster.compared", context.comparison(), TimeUnit.MILLISECONDS, Comparison::equalSince)
+                .description("When the data of all members was last found equal, since 1970; 0 if never")
+                .register(registry);
+        gauge(registry, "log", "entries", "Entries in the log", () -> supervisor
+                .member()
+                .logEntries());
+        gauge(registry, "log.size", BaseUnits.BYTES, "Bytes of the log on the disk", () -> context.node()
+                .log()
+                .bytes());
+        FunctionCounter.builder("stave.cluster.elections", context.leadership(), Leadership::elections)
+                .description("Elections that this node has seen")
+                .register(registry);
+        FunctionCounter.builder("stave.cluster.snapshots", context.snapshots(), AtomicLong::get)
+                .description("Snapshots taken to shorten the log")
+                .register(registry);
+    }
+
+    private MemberState self() {
+        return members.list().get(0);
+    }
+
+    private long count(Predicate<MemberState> which) {
+        return members.list().stream().filter(which).count();
+    }
+
+    private static void gauge(
+            MeterRegistry registry, String name, String unit, String description, Supplier<Number> value) {
+        Gauge.builder("stave.cluster." + name, () -> {
+                    try {
+                        return value.get();
+                    } catch (StaveException e) {
+                        // The stores are being opened again.
+                        return Double.NaN;
+                    }
+                })
+                .description(description)
+                .baseUnit(unit.isEmpty() ? null : unit)
+                .register(registry);
+    }
+}

@@ -1,0 +1,188 @@
+package io.stave.server.cluster;
+
+import io.stave.Distribution;
+import io.stave.RecoveryReport;
+import io.stave.SegmentStats;
+import io.stave.Stats;
+import io.stave.StoreHealth;
+import io.stave.server.replica.Replica;
+import io.stave.server.service.ServiceException;
+import java.time.Duration;
+import java.util.Comparator;
+import java.util.IdentityHashMap;
+import java.util.List;
+import java.util.function.Supplier;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The figures of all replicas on a node as those of one store: their sums, and the largest or worst where a sum says
+ * nothing. What counts up never goes back, though replicas come and go and their stores are opened again.
+ */
+final class NodeStats {
+
+    private static final RecoveryReport NO_RECOVERY = new RecoveryReport(
+            Duration.ZERO, false, true, 0, false, null, 0, 0, 0, 0, 0, List.of(), List.of(), List.of(), List.of());
+
+    private final Supplier<List<Replica>> replicas;
+
+    // Guarded by this.
+
+    /** The figures of the stores that were open at the last look. Each open has a report of its own. */
+    private IdentityHashMap<RecoveryReport, Stats> latest = new IdentityHashMap<>();
+
+    /** What those have counted that are closed by now; null if there are none. */
+    private @Nullable Stats ended;
+
+    /**
+     * Creates it.
+     *
+     * @param replicas that are on the node now, at least one
+     */
+    NodeStats(Supplier<List<Replica>> replicas) {
+        this.replicas = replicas;
+    }
+
+    /** The figures of all that are open; null if none is. */
+    synchronized @Nullable Stats get() {
+        IdentityHashMap<RecoveryReport, Stats> open = new IdentityHashMap<>();
+        for (Replica replica : replicas.get()) {
+            try {
+                Stats stats = replica.stats();
+                open.put(stats.recovery(), stats);
+            } catch (ServiceException e) {
+                // It is being opened again.
+            }
+        }
+        latest.forEach((opened, stats) -> {
+            if (!open.containsKey(opened)) {
+                ended = ended == null ? counted(stats) : sum(ended, counted(stats));
+            }
+        });
+        latest = open;
+        return open.values().stream()
+                .reduce(NodeStats::sum)
+                .map(all -> ended == null ? all : sum(all, ended))
+                .orElse(null);
+    }
+
+    /** How the store is that is worst. */
+    StoreHealth health() {
+        return replicas.get().stream()
+                .map(Replica::health)
+                .min(Comparator.comparing(StoreHealth::live)
+                        .thenComparing(StoreHealth::writable)
+                        .thenComparing(StoreHealth::ready))
+                .orElseThrow();
+    }
+
+    /** What stays of a store's figures when it is closed. */
+    private static Stats counted(Stats of) {
+        return new Stats(
+                of.time(),
+                0,
+                0,
+                of.lastVersion(),
+                new Stats.Space(0, 0, 0, 0, 0, 0, 0),
+                new Stats.Blobs(0, 0, 0),
+                new Stats.Keydir(0, 0),
+                new Stats.Operations(
+                        of.operations().puts(),
+                        of.operations().deletes(),
+                        of.operations().batches(),
+                        of.operations().hits(),
+                        of.operations().misses(),
+                        0),
+                new Stats.Commits(
+                        of.commits().bytesWritten(),
+                        counted(of.commits().groupRecords()),
+                        counted(of.commits().forceNanos())),
+                new Stats.Merges(
+                        of.merges().count(),
+                        false,
+                        of.merges().bytesRead(),
+                        of.merges().bytesWritten()),
+                new Stats.Snapshots(0, 0, 0),
+                new Stats.BackPressure(0, of.backPressure().totalNanos()),
+                List.of(),
+                NO_RECOVERY);
+    }
+
+    private static Distribution counted(Distribution of) {
+        return new Distribution(of.count(), of.mean(), 0, 0, 0);
+    }
+
+    private static Stats sum(Stats a, Stats b) {
+        List<SegmentStats> segments =
+                Stream.concat(a.segments().stream(), b.segments().stream()).toList();
+        return new Stats(
+                a.time().isAfter(b.time()) ? a.time() : b.time(),
+                Math.max(a.uptimeNanos(), b.uptimeNanos()),
+                a.keys() + b.keys(),
+                Math.max(a.lastVersion(), b.lastVersion()),
+                sum(a.space(), b.space()),
+                new Stats.Blobs(
+                        a.blobs().count() + b.blobs().count(),
+                        a.blobs().bytes() + b.blobs().bytes(),
+                        a.blobs().pinnedBytes() + b.blobs().pinnedBytes()),
+                new Stats.Keydir(
+                        a.keydir().bytes() + b.keydir().bytes(),
+                        Math.max(a.keydir().load(), b.keydir().load())),
+                sum(a.operations(), b.operations()),
+                new Stats.Commits(
+                        a.commits().bytesWritten() + b.commits().bytesWritten(),
+                        sum(a.commits().groupRecords(), b.commits().groupRecords()),
+                        sum(a.commits().forceNanos(), b.commits().forceNanos())),
+                new Stats.Merges(
+                        a.merges().count() + b.merges().count(),
+                        a.merges().running() || b.merges().running(),
+                        a.merges().bytesRead() + b.merges().bytesRead(),
+                        a.merges().bytesWritten() + b.merges().bytesWritten()),
+                new Stats.Snapshots(
+                        a.snapshots().open() + b.snapshots().open(),
+                        Math.max(a.snapshots().oldestNanos(), b.snapshots().oldestNanos()),
+                        a.snapshots().undoBytes() + b.snapshots().undoBytes()),
+                new Stats.BackPressure(
+                        Math.max(a.backPressure().delayNanos(), b.backPressure().delayNanos()),
+                        a.backPressure().totalNanos() + b.backPressure().totalNanos()),
+                segments,
+                Stream.of(a.recovery(), b.recovery())
+                        .max(Comparator.comparingInt(
+                                        (RecoveryReport one) -> one.cuts().size())
+                                .thenComparing(RecoveryReport::duration))
+                        .orElseThrow());
+    }
+
+    private static Stats.Space sum(Stats.Space a, Stats.Space b) {
+        return new Stats.Space(
+                a.diskBytes() + b.diskBytes(),
+                a.liveBytes() + b.liveBytes(),
+                a.deadBytes() + b.deadBytes(),
+                a.expiredBytes() + b.expiredBytes(),
+                a.tombstoneBytes() + b.tombstoneBytes(),
+                a.mappedBytes() + b.mappedBytes(),
+                a.pinnedBytes() + b.pinnedBytes());
+    }
+
+    private static Stats.Operations sum(Stats.Operations a, Stats.Operations b) {
+        return new Stats.Operations(
+                a.puts() + b.puts(),
+                a.deletes() + b.deletes(),
+                a.batches() + b.batches(),
+                a.hits() + b.hits(),
+                a.misses() + b.misses(),
+                a.asyncBytesInFlight() + b.asyncBytesInFlight());
+    }
+
+    /** The values are whole numbers. Without rounding, their sum might go back a little when a store is closed. */
+    private static Distribution sum(Distribution a, Distribution b) {
+        long count = a.count() + b.count();
+        long sum = Math.round(a.mean() * a.count()) + Math.round(b.mean() * b.count());
+        return new Distribution(
+                count,
+                count == 0 ? 0 : (double) sum / count,
+                Math.max(a.median(), b.median()),
+                Math.max(a.p99(), b.p99()),
+                Math.max(a.max(), b.max()));
+    }
+}

@@ -1,0 +1,168 @@
+package io.stave.server.cluster.group;
+
+import com.alipay.sofa.jraft.ReplicatorGroup;
+import com.alipay.sofa.jraft.error.InvokeTimeoutException;
+import com.alipay.sofa.jraft.error.RemotingException;
+import com.alipay.sofa.jraft.option.RpcOptions;
+import com.alipay.sofa.jraft.rpc.InvokeCallback;
+import com.alipay.sofa.jraft.rpc.InvokeContext;
+import com.alipay.sofa.jraft.rpc.RaftRpcFactory;
+import com.alipay.sofa.jraft.rpc.RpcClient;
+import com.alipay.sofa.jraft.rpc.RpcRequests.AppendEntriesRequest;
+import com.alipay.sofa.jraft.rpc.RpcRequests.GetFileResponse;
+import com.alipay.sofa.jraft.rpc.RpcRequests.RequestVoteRequest;
+import com.alipay.sofa.jraft.rpc.RpcServer;
+import com.alipay.sofa.jraft.util.Endpoint;
+import com.alipay.sofa.jraft.util.SPI;
+import com.google.protobuf.Message;
+import io.stave.server.cluster.wire.Network;
+import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.Executor;
+import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Has the Raft engine send its messages through a {@link Network}. The engine finds this class by its name in
+ * {@code META-INF/services}, and prefers it to its own transport, which is neither encrypted nor on the class path.
+ */
+@SPI(priority = 100)
+public final class RaftRpc implements RaftRpcFactory {
+
+    /** For the engine. */
+    public RaftRpc() {}
+
+    @Override
+    public void registerProtobufSerializer(String name, Object... arguments) {
+        // Frame knows the messages that there are.
+    }
+
+    @Override
+    public RpcClient createRpcClient(@Nullable ConfigHelper<RpcClient> helper) {
+        RpcClient client = new Client();
+        if (helper != null) {
+            helper.config(client);
+        }
+        return client;
+    }
+
+    @Override
+    public RpcServer createRpcServer(Endpoint at, @Nullable ConfigHelper<RpcServer> helper) {
+        throw new UnsupportedOperationException("a server needs the certificates of its node");
+    }
+
+    /** What a node of the engine asks of others. It learns from the node's options through which network. */
+    private static final class Client implements RpcClient {
+
+        private @Nullable MemberOptions options;
+        private @Nullable Consumer<Endpoint> listener;
+
+        private MemberOptions options() {
+            if (options == null) {
+                throw new IllegalStateException("the node has no network yet");
+            }
+            return options;
+        }
+
+        private Network network() {
+            return options().network();
+        }
+
+        @Override
+        public void registerConnectEventListener(ReplicatorGroup group) {
+            listener = to -> options().at(to).forEach(member -> group.checkReplicator(member, true));
+        }
+
+        @Override
+        public boolean init(RpcOptions given) {
+            options = (MemberOptions) given;
+            if (listener != null) {
+                network().addListener(listener);
+            }
+            return true;
+        }
+
+        @Override
+        public void shutdown() {
+            if (listener != null) {
+                network().removeListener(listener);
+            }
+        }
+
+        @Override
+        public boolean checkConnection(Endpoint to) {
+            return network().reaches(to);
+        }
+
+        @Override
+        public boolean checkConnection(Endpoint to, boolean create) {
+            return checkConnection(to);
+        }
+
+        @Override
+        public void closeConnection(Endpoint to) {
+            // Others use it too.
+        }
+
+        @Override
+        public Object invokeSync(Endpoint to, Object request, @Nullable InvokeContext context, long millis)
+                throws InterruptedException, RemotingException {
+            CompletableFuture<Message> answered = new CompletableFuture<>();
+            try {
+                Object unused = network()
+                        .link(to)
+                        .ready()
+                        .handle((up, broken) -> to) // Another node may reach it.
+                        .get(millis, TimeUnit.MILLISECONDS);
+                network().call(to, (Message) request, millis, (answer, failure) -> {
+                    if (answer != null) {
+                        answered.complete(answer);
+                    } else {
+                        answered.completeExceptionally(new RemotingException(failure));
+                    }
+                });
+                return answered.get();
+            } catch (TimeoutException e) {
+                throw new InvokeTimeoutException("no connection to " + to + " in " + millis + " ms", e);
+            } catch (ExecutionException e) {
+                throw new RemotingException(e.getCause());
+            }
+        }
+
+        @Override
+        public void invokeAsync(
+                Endpoint to, Object request, @Nullable InvokeContext context, InvokeCallback callback, long millis) {
+            if (request instanceof RequestVoteRequest && !network().isIntroduced(to)) {
+                callback.complete(
+                        null, new RemotingException("nobody knows yet what " + to + " remembers of this node"));
+                return;
+            }
+            if (request instanceof AppendEntriesRequest append && options().isAbandoned(append.getPeerId())) {
+                Executor later = Objects.requireNonNullElse(
+                        callback.executor(), network().workers());
+                // JRaft holds the replicator's lock during this call.
+                later.execute(() -> callback.complete(null, new RemotingException(to + " did not catch up in time")));
+                return;
+            }
+            Executor executor = callback.executor();
+            network().call(to, (Message) request, millis, (answer, failure) -> {
+                if (answer instanceof GetFileResponse piece) {
+                    options().received(piece.getData().size());
+                }
+                try {
+                    if (executor != null) {
+                        executor.execute(() -> callback.complete(answer, failure));
+                        return;
+                    }
+                } catch (RejectedExecutionException e) {
+                    // The node is being closed.
+                }
+                callback.complete(answer, failure);
+            });
+        }
+    }
+}

@@ -1,0 +1,129 @@
+package io.stave.server.cluster.route;
+
+import io.stave.server.service.Command;
+import io.stave.server.service.Command.Put;
+import io.stave.server.service.Command.SetExpiry;
+import io.stave.server.service.Condition;
+import io.stave.server.service.Key;
+import io.stave.server.service.Result;
+import io.stave.server.service.Transaction;
+import io.stave.server.service.Transaction.Outcome;
+import io.stave.server.service.Transaction.Requirement;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Restarts the TTLs of a write whose reply was delayed, so that a client that is told it has a lock for one second has
+ * it for one second. A key that another write has superseded needs no renewal.
+ */
+final class Renewal {
+
+    /** Each key has to be present, and then unchanged: the requirement that fails tells the two cases apart. */
+    private static final int REQUIREMENTS_PER_KEY = 2;
+
+    /** The leader's clock may run faster than this node's by one part in this many. */
+    private static final int CLOCK_DRIFT = 1_000;
+
+    private final Transaction written;
+    private final Outcome late;
+
+    /** The indexes of the commands whose keys are renewed. */
+    private final List<Integer> places;
+
+    private Renewal(Transaction written, Outcome late, List<Integer> places) {
+        this.written = written;
+        this.late = late;
+        this.places = places;
+    }
+
+    /** {@return the renewal that a delayed outcome needs; null if the transaction has set no TTL} */
+    static @Nullable Renewal of(Transaction transaction, Outcome late) {
+        Map<Key, Integer> last = new LinkedHashMap<>();
+        for (int i = 0; late.applied() && i < late.results().size(); i++) {
+            Result result = late.results().get(i);
+            Command command = transaction.commands().get(i);
+            if (result.done() && result.version() != 0 && Command.isLifetime(expiry(command))) {
+                last.put(command.key(), i);
+            }
+        }
+        return last.isEmpty() ? null : new Renewal(transaction, late, List.copyOf(last.values()));
+    }
+
+    private static long expiry(Command command) {
+        if (command instanceof Put put) {
+            return put.expiry();
+        }
+        return command instanceof SetExpiry change ? change.expiry() : 0;
+    }
+
+    /** Renews all keys, or none if one has changed. */
+    Transaction transaction() {
+        List<Command> commands = new ArrayList<>();
+        List<Requirement> unchanged = new ArrayList<>();
+        for (int place : places) {
+            Command command = written.commands().get(place);
+            commands.add(new SetExpiry(command.key(), expiry(command), SetExpiry.When.ALWAYS));
+            unchanged.add(new Requirement(command.key(), Condition.PRESENT));
+            unchanged.add(new Requirement(
+                    command.key(), Condition.version(late.results().get(place).version())));
+        }
+        return new Transaction(commands, unchanged, true, null);
+    }
+
+    /**
+     * Drops the key on which the renewal has failed, if the write can be acknowledged without it: either its TTL cannot
+     * have run out yet, so that another write has changed it, or it was put unconditionally and has a newer value.
+     *
+     * @param elapsedMillis since the write was sent
+     * @return null if the key may have expired, so that a lock may have another holder
+     */
+    @Nullable
+    Renewal withoutSuperseded(Outcome failed, long elapsedMillis) {
+        int index = failed.failed() / REQUIREMENTS_PER_KEY;
+        if (failed.failed() < 0 || index >= places.size()) {
+            return null;
+        }
+        Command command = written.commands().get(places.get(index));
+        boolean isPresent = failed.failed() % REQUIREMENTS_PER_KEY != 0;
+        boolean isUnconditional = command instanceof Put
+                && written.requirements().isEmpty()
+                && written.commands().stream().allMatch(Renewal::isBlindPut);
+        boolean mayHaveExpired =
+                elapsedMillis + elapsedMillis / CLOCK_DRIFT + 1 >= Command.KEEP_EXPIRY - expiry(command);
+        if (mayHaveExpired && !(isPresent && isUnconditional)) {
+            return null;
+        }
+        List<Integer> rest = new ArrayList<>(places);
+        rest.remove(index);
+        return new Renewal(written, late, rest);
+    }
+
+    private static boolean isBlindPut(Command command) {
+        return command instanceof Put put && !put.isConditional() && !put.previous();
+    }
+
+    /** Whether no key is left to renew. */
+    boolean isEmpty() {
+        return places.isEmpty();
+    }
+
+    /** {@return the delayed outcome with the new versions, given the results of {@link #transaction}} */
+    Outcome outcome(List<Result> renewed) {
+        List<Result> results = new ArrayList<>(late.results());
+        for (int i = 0; i < places.size(); i++) {
+            int place = places.get(i);
+            Result before = results.get(place);
+            results.set(
+                    place,
+                    Result.received(
+                            before.status(),
+                            before.value(),
+                            before.number(),
+                            renewed.get(i).version()));
+        }
+        return new Outcome(true, late.failed(), results);
+    }
+}

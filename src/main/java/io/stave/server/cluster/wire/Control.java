@@ -1,0 +1,126 @@
+package io.stave.server.cluster.wire;
+
+import com.alipay.sofa.jraft.rpc.RpcContext;
+import com.alipay.sofa.jraft.rpc.RpcProcessor;
+import com.alipay.sofa.jraft.util.Endpoint;
+import com.google.protobuf.Message;
+import com.google.protobuf.Struct;
+import io.stave.server.service.ServiceException;
+import io.stave.server.service.ServiceException.Reason;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Requests between nodes that are about the cluster and not about its data: a name and fields, answered with fields.
+ * Fields that one side does not know are ignored, and those that are missing have a default, so that releases that
+ * follow each other understand each other.
+ */
+public final class Control implements RpcProcessor<Struct> {
+
+    /** The field with the name of a request. */
+    private static final String REQUEST = "request";
+
+    /** The field that says why there is no other answer. */
+    private static final String ERROR = "error";
+
+    /** What a node asks that is to join; the only request for which nobody needs a certificate. */
+    public static final String JOIN = "join";
+
+    private static final int PATIENCE_MILLIS = 5_000;
+
+    private final Network network;
+    private final Map<String, Function<Struct, CompletableFuture<Struct>>> services = new ConcurrentHashMap<>();
+
+    public Control(Network network) {
+        this.network = network;
+    }
+
+    public static String name(Struct request) {
+        return Fields.text(request, REQUEST);
+    }
+
+    /**
+     * Has requests of a name answered.
+     *
+     * @param service is called on a thread that may wait for a disk, but not for other nodes
+     */
+    public void serve(String name, Function<Struct, CompletableFuture<Struct>> service) {
+        services.put(name, service);
+    }
+
+    /** Asks a node; fails with a {@link ServiceException} that says why there is no answer. */
+    public CompletableFuture<Struct> ask(Endpoint node, String name, Struct fields) {
+        Struct request =
+                fields.toBuilder().putFields(REQUEST, Fields.value(name)).build();
+        CompletableFuture<Struct> answer = new CompletableFuture<>();
+        var unused = network.link(node)
+                .ready()
+                .handle((up, broken) -> Optional.ofNullable(broken))
+                .orTimeout(PATIENCE_MILLIS, TimeUnit.MILLISECONDS)
+                .whenComplete((broken, late) -> {
+                    if (late != null) {
+                        answer.completeExceptionally(refusal(node, late));
+                        return;
+                    }
+                    // Another node may reach it. If none does, what this one has found says more.
+                    network.call(node, request, PATIENCE_MILLIS, (reply, failure) -> {
+                        boolean isUndone = failure instanceof UndoneException;
+                        end(answer, node, reply, isUndone ? broken.orElse(failure) : failure);
+                    });
+                });
+        return answer;
+    }
+
+    private static void end(
+            CompletableFuture<Struct> answer, Endpoint node, @Nullable Message reply, @Nullable Throwable failure) {
+        if (!(reply instanceof Struct known)) {
+            answer.completeExceptionally(
+                    refusal(node, failure == null ? new IllegalStateException("no answer") : failure));
+        } else if (known.containsFields(ERROR)) {
+            answer.completeExceptionally(new ServiceException(Reason.UNAVAILABLE, Fields.text(known, ERROR)));
+        } else {
+            answer.complete(known);
+        }
+    }
+
+    /** Ends all that waits for a node that does not answer, for whoever waits may have another way. */
+    public void giveUp(Endpoint node) {
+        network.disconnect(node);
+    }
+
+    private static ServiceException refusal(Endpoint node, Throwable failure) {
+        return new ServiceException(Reason.UNAVAILABLE, node + " does not answer: " + failure.getMessage(), failure);
+    }
+
+    @Override
+    public void handleRequest(RpcContext context, Struct request) {
+        CompletableFuture<Struct> answer;
+        try {
+            Function<Struct, CompletableFuture<Struct>> service = services.get(name(request));
+            answer = service == null
+                    ? CompletableFuture.completedFuture(error("this release does not know '" + name(request) + "'"))
+                    : service.apply(request);
+        } catch (RuntimeException e) {
+            answer = CompletableFuture.failedFuture(e);
+        }
+        var unused = answer.exceptionally(e -> {
+                    Throwable cause = ServiceException.cause(e);
+                    return error(cause instanceof ServiceException ? String.valueOf(cause.getMessage()) : "" + cause);
+                })
+                .thenAccept(context::sendResponse);
+    }
+
+    private static Struct error(String message) {
+        return Fields.of(ERROR, message);
+    }
+
+    @Override
+    public String interest() {
+        return Struct.class.getName();
+    }
+}

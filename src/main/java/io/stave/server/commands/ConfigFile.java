@@ -1,0 +1,215 @@
+package io.stave.server.commands;
+
+import io.stave.cli.Suggestion;
+import io.stave.cli.common.CommandException;
+import io.stave.cli.terminal.ExitCode;
+import io.stave.server.backup.TextFile;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.InvalidPathException;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.List;
+import java.util.Locale;
+import java.util.Set;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+
+/**
+ * The file that {@code --config} names, as people write it: a line for each option.
+ *
+ * <pre>
+ * # A comment; also behind a value, and with ; or !
+ * http-port = 7379            HTTP_PORT: 7379 is the same
+ * data = "/srv/my data"       so is 'my data', or my data
+ * </pre>
+ *
+ * <p>A backslash goes before a character that is only meant to be itself, or before the end of a line that goes on in
+ * the next one. What may be meant in two ways is refused: a server that takes a comment for the name of its directory
+ * would start without its data.
+ */
+final class ConfigFile {
+
+    private static final String SPACE = "[\\s\\p{Z}\\u200b\\ufeff]";
+    private static final Pattern SPACES = Pattern.compile(SPACE);
+    private static final Pattern EDGES = Pattern.compile("^" + SPACE + "+|" + SPACE + "+$");
+    private static final Pattern SETTING = Pattern.compile(
+            "(?:--)?(?<name>[A-Za-z0-9_-]+)(?:" + SPACE + "*[=:]|" + SPACE + "|$)" + SPACE + "*(?<value>.*)");
+    private static final String COMMENTS = "#;!";
+    private static final int HEX = 16;
+
+    /** Options that take care of something nobody does without them: such a line was meant to have a value. */
+    private static final Set<String> PROTECTING = Set.of("allow", "backup", "quota", "rate", "tls-cert", "tls-key");
+
+    /**
+     * What a line says.
+     *
+     * @param place the line, for messages
+     * @param name the option without its hyphens
+     * @param value empty if the line leaves it open
+     */
+    record Setting(String place, String name, String value) {}
+
+    private final Path path;
+    private final Collection<String> names;
+    private final List<Setting> settings = new ArrayList<>();
+    private String place = "";
+
+    private ConfigFile(Path path, Collection<String> names) {
+        this.path = path;
+        this.names = names;
+    }
+
+    /**
+     * Reads one.
+     *
+     * @param names the options that there are
+     * @throws CommandException if a line is none of them, or not clear
+     */
+    static List<Setting> read(Path path, Collection<String> names) throws IOException {
+        ConfigFile file = new ConfigFile(path, names);
+        file.parse(TextFile.read(path).lines().toList());
+        return file.settings;
+    }
+
+    private void parse(List<String> lines) {
+        for (int i = 0; i < lines.size(); i++) {
+            String line = stripped(lines.get(i));
+            if (line.isEmpty() || COMMENTS.indexOf(line.charAt(0)) >= 0) {
+                continue;
+            }
+            place = "line " + (i + 1) + " of " + path;
+            while (goesOn(lines.get(i)) && i + 1 < lines.size()) {
+                i++;
+                String next = stripped(lines.get(i));
+                Matcher other = SETTING.matcher(next);
+                if (other.matches() && names.contains(normal(other.group("name")))) {
+                    throw refusal("the backslash at the end joins the next line to this one");
+                }
+                line = line.substring(0, line.length() - 1) + next;
+            }
+            settings.add(setting(line));
+        }
+    }
+
+    private static String stripped(String line) {
+        return EDGES.matcher(line).replaceAll("");
+    }
+
+    private static boolean goesOn(String line) {
+        int end = line.length();
+        while (end > 0 && line.charAt(end - 1) == '\\') {
+            end--;
+        }
+        return (line.length() - end) % 2 == 1;
+    }
+
+    private static String normal(String name) {
+        return name.toLowerCase(Locale.ROOT).replace('_', '-');
+    }
+
+    private Setting setting(String line) {
+        Matcher form = SETTING.matcher(line);
+        if (!form.matches()) {
+            throw refusal("this is no setting; one is like 'http-port = 7379'");
+        }
+        String name = normal(form.group("name"));
+        if (!names.contains(name)) {
+            throw refusal("there is no option '" + form.group("name") + "'" + Suggestion.of(name, names));
+        }
+        String written = form.group("value");
+        String value = value(written);
+        if (name.equals("data") && value.isEmpty()) {
+            throw refusal("the name of the directory is missing");
+        }
+        if (PROTECTING.contains(name) && value.replace(",", "").isBlank()) {
+            throw refusal("'" + name + "' has no value; for a server without it, leave out the line");
+        }
+        if (name.equals("data") && !value.equals(written) && isDirectory(written)) {
+            throw refusal("this means the directory '" + value + "', and there is one that is called '" + written
+                    + "', with all that is in the line: if that has the data, rename it");
+        }
+        return new Setting(place, name, value);
+    }
+
+    private static boolean isDirectory(String name) {
+        try {
+            return Files.isDirectory(Path.of(name));
+        } catch (InvalidPathException e) {
+            return false;
+        }
+    }
+
+    /** Takes quotes, backslashes and a comment away. */
+    private String value(String written) {
+        StringBuilder value = new StringBuilder();
+        int end = 0; // of what is more than spaces
+        char quote = 0;
+        boolean closed = false;
+        for (int i = 0; i < written.length(); i++) {
+            char next = written.charAt(i);
+            if (next == '\\' && quote != '\'') {
+                i = unescape(written, i + 1, value);
+            } else if (next == quote) {
+                quote = 0;
+                closed = true;
+            } else if (quote != 0) {
+                value.append(next);
+            } else if ((next == '"' || next == '\'') && (end == 0 || ",=".indexOf(value.charAt(end - 1)) >= 0)) {
+                quote = next;
+            } else if (isComment(written, i, closed)) {
+                break;
+            } else if (isSpace(next)) {
+                value.append(next);
+                continue;
+            } else if (closed && ",=".indexOf(next) < 0 || "\"“”„«»".indexOf(next) >= 0) {
+                throw refusal("quotes go around the whole value, as in \"my data\"");
+            } else {
+                closed = false;
+                value.append(next);
+            }
+            end = value.length();
+        }
+        if (quote != 0) {
+            throw refusal("a quote is not closed");
+        }
+        value.setLength(end);
+        if (value.chars().anyMatch(Character::isISOControl)) {
+            throw refusal("there is a control character in the value");
+        }
+        if (value.indexOf(String.valueOf(TextFile.BAD)) >= 0) {
+            throw refusal("this is not UTF-8: save the file with that encoding");
+        }
+        return value.toString();
+    }
+
+    private static boolean isSpace(char character) {
+        return SPACES.matcher(String.valueOf(character)).matches();
+    }
+
+    /** One may also be the sign that ends a line in other languages. */
+    private static boolean isComment(String written, int at, boolean closed) {
+        char sign = written.charAt(at);
+        boolean alone = at == 0 || closed || isSpace(written.charAt(at - 1));
+        return (sign == '#' || sign == '!') && alone || sign == ';' && (alone || at == written.length() - 1);
+    }
+
+    /** Takes what is behind a backslash; returns where that ends. */
+    private int unescape(String written, int at, StringBuilder value) {
+        char next = at < written.length() ? written.charAt(at) : 'x';
+        if (next == 'u' && written.substring(at + 1).matches("[0-9a-fA-F]{4}.*")) {
+            value.append((char) Integer.parseInt(written.substring(at + 1, at + 5), HEX));
+            return at + 4;
+        }
+        if (Character.isLetterOrDigit(next)) {
+            throw refusal("a backslash makes the sign behind it an ordinary one; for a backslash, write two");
+        }
+        value.append(next);
+        return at;
+    }
+
+    private CommandException refusal(String reason) {
+        return new CommandException(ExitCode.USAGE, place + ": " + reason);
+    }
+}

@@ -1,0 +1,140 @@
+package io.stave.server.commands;
+
+import io.stave.cli.common.ByteForm;
+import io.stave.cli.terminal.Table;
+import io.stave.cli.terminal.Terminal;
+import io.stave.cli.terminal.Text;
+import io.stave.server.cluster.ClusterClient;
+import io.stave.server.cluster.node.HandOffStore.Item;
+import io.stave.server.service.Command.Put;
+import io.stave.server.service.HandOff;
+import io.stave.server.service.MemberState;
+import io.stave.server.service.ServiceException;
+import java.io.IOException;
+import java.time.Instant;
+import java.time.temporal.ChronoUnit;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Option;
+
+/** {@code stave cluster handoffs}. */
+@Command(
+        name = "handoffs",
+        header = "List writes that came too late, and decide about them.",
+        description = {
+            "",
+            "A node that does not reach who leads the cluster takes plain writes at 'one', and brings them to the others"
+                    + " later. Those that were not applied then are listed here, with the reason.",
+            ""
+        })
+public final class HandOffsCommand extends NodeCommand {
+
+    private static final String ALL = "all";
+    private static final int MOST_CHARACTERS = 40;
+
+    @Option(
+            names = "--apply",
+            paramLabel = "ID",
+            description = "Write this one over what is there now, or all that are listed: --apply all.")
+    private @Nullable String applied;
+
+    @Option(names = "--drop", paramLabel = "ID", description = "Forget this one, or all that are listed: --drop all.")
+    private @Nullable String dropped;
+
+    /** Writes to a terminal. */
+    public HandOffsCommand(Terminal terminal) {
+        super(terminal);
+    }
+
+    @Override
+    void run() throws IOException {
+        if (applied != null && dropped != null) {
+            throw new IllegalArgumentException("either --apply or --drop");
+        }
+        List<Item> left = ClusterClient.handOffsOfRemoved(data);
+        if (left != null) {
+            if (applied != null || dropped != null) {
+                throw new IllegalArgumentException(
+                        "this node was removed from the cluster; put what is still wanted by a node that belongs to it");
+            }
+            show(left);
+            if (!left.isEmpty()) {
+                print("", "This node was removed from the cluster, which may never have got what is listed.");
+            }
+            return;
+        }
+        try (ClusterClient cluster = new ClusterClient(data)) {
+            String chosen = applied != null ? applied : dropped;
+            if (chosen == null) {
+                show(List.copyOf(find(cluster).keySet()));
+                return;
+            }
+            int count = 0;
+            int more;
+            do { // a node lists only the first of many
+                more = decide(cluster, chosen);
+                count += more;
+            } while (more > 0 && chosen.equals(ALL));
+            if (count == 0 && !chosen.equals(ALL)) {
+                throw new IllegalArgumentException("nothing was done about a write " + chosen);
+            }
+            print(count + (count == 1 ? " write was " : " writes were ") + (applied != null ? "applied." : "dropped."));
+        }
+    }
+
+    /** Each with the node that has it. */
+    private Map<Item, String> find(ClusterClient cluster) {
+        Map<Item, String> found = new LinkedHashMap<>();
+        for (MemberState member : cluster.members()) {
+            try {
+                cluster.handOffs(member.node()).forEach(item -> found.put(item, member.node()));
+            } catch (ServiceException e) {
+                print("Without those of a node that does not answer: " + e.getMessage(), "");
+            }
+        }
+        return found;
+    }
+
+    private int decide(ClusterClient cluster, String chosen) {
+        int count = 0;
+        for (Map.Entry<Item, String> one : find(cluster).entrySet()) {
+            if (chosen.equals(ALL) || chosen.equals(one.getKey().id())) {
+                try {
+                    count += cluster.decide(one.getValue(), one.getKey(), applied != null) ? 1 : 0;
+                } catch (ServiceException e) {
+                    print(String.valueOf(e.getMessage()));
+                }
+            }
+        }
+        return count;
+    }
+
+    private void show(List<Item> items) {
+        if (items.isEmpty()) {
+            print("No write came too late.");
+            return;
+        }
+        Table table = new Table("ID", "NAMESPACE", "KEY", "VALUE", "TAKEN", "BY", "NOT APPLIED BECAUSE");
+        for (Item item : items) {
+            HandOff write = item.write();
+            table.row(
+                    item.id(),
+                    write.key().namespace().name(),
+                    shorten(write.key().bytes()),
+                    write.write() instanceof Put put ? shorten(put.value()) : "(deleted)",
+                    Instant.ofEpochMilli(write.taken())
+                            .truncatedTo(ChronoUnit.SECONDS)
+                            .toString(),
+                    Text.safe(item.node().replaceFirst(":[0-9]+$", "")),
+                    item.refusal().isEmpty() ? "it waits" : Text.safe(item.refusal()));
+        }
+        table.lines(terminal.outStyle()).forEach(terminal.out()::println);
+    }
+
+    private String shorten(byte[] bytes) {
+        return Text.shorten(ByteForm.AUTO.show(bytes), MOST_CHARACTERS, terminal.outStyle());
+    }
+}

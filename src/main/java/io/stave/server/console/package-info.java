@@ -1,5 +1,0 @@
-/** A page for the browser that shows how the server is, and its data. */
-@NullMarked
-package io.stave.server.console;
-
-import org.jspecify.annotations.NullMarked;

@@ -1,0 +1,63 @@
+package io.stave.server.http.console;
+
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.UncheckedIOException;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A file of the console, or of the description of the HTTP API. Anybody may have it, for there is no data in it.
+ *
+ * @param contentType what a browser is told about it
+ * @param bytes the whole file; not to be changed
+ */
+public record ConsoleFile(String contentType, byte[] bytes) {
+
+    /**
+     * What keeps other pages from using the console, which may change data, and the console from using anything but
+     * this server.
+     */
+    public static final Map<String, String> HEADERS = Map.of(
+            "Content-Security-Policy",
+            "default-src 'none'; script-src 'self'; style-src 'self'; connect-src 'self'; img-src data:; "
+                    + "base-uri 'none'; form-action 'none'; frame-ancestors 'none'; "
+                    + "require-trusted-types-for 'script'; trusted-types 'none'",
+            "X-Frame-Options",
+            "DENY",
+            "X-Content-Type-Options",
+            "nosniff",
+            "Referrer-Policy",
+            "same-origin",
+            "Cross-Origin-Opener-Policy",
+            "same-origin",
+            "Cross-Origin-Resource-Policy",
+            "same-origin",
+            // Of the release that runs now.
+            "Cache-Control",
+            "no-cache");
+
+    private static final Map<String, ConsoleFile> FILES = Map.of(
+            "/", read("console.html", "text/html"),
+            "/console.css", read("console.css", "text/css"),
+            "/console.js", read("console.js", "text/javascript"),
+            "/api", read("api.html", "text/html"),
+            "/api.js", read("api.js", "text/javascript"),
+            "/api/v1/openapi.json", read("openapi.json", "application/json"));
+
+    /** {@return the file at a path of the server, or null if there is none} */
+    public static @Nullable ConsoleFile at(String path) {
+        return FILES.get(path);
+    }
+
+    private static ConsoleFile read(String name, String type) {
+        try (InputStream file = ConsoleFile.class.getResourceAsStream(name)) {
+            if (file == null) {
+                throw new IllegalStateException(name + " is missing on the class path");
+            }
+            return new ConsoleFile(type + "; charset=utf-8", file.readAllBytes());
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+    }
+}

@@ -1,6 +1,0 @@
-package io.stave.server.lua;
-
-/** The value of what has none. */
-public enum Nil {
-    NIL
-}

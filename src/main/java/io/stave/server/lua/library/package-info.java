@@ -1,5 +1,0 @@
-/** What scripts find among their global variables: the libraries of Lua 5.1, and those that Redis adds. */
-@NullMarked
-package io.stave.server.lua.library;
-
-import org.jspecify.annotations.NullMarked;

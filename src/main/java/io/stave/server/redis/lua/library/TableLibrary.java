@@ -1,0 +1,160 @@
+package io.stave.server.redis.lua.library;
+
+import static io.stave.server.redis.lua.Nil.NIL;
+
+import io.stave.server.redis.lua.Arguments;
+import io.stave.server.redis.lua.Function;
+import io.stave.server.redis.lua.LuaString;
+import io.stave.server.redis.lua.Operators;
+import io.stave.server.redis.lua.Run;
+import io.stave.server.redis.lua.Table;
+import java.io.ByteArrayOutputStream;
+import java.util.Arrays;
+
+/** The library {@code table}. */
+final class TableLibrary {
+
+    private TableLibrary() {}
+
+    static Table create() {
+        Table library = new Table();
+        Function.add(
+                library,
+                "getn",
+                (run, with) -> Function.values((double) with.table(1).length()));
+        Function.add(library, "setn", (run, with) -> {
+            throw run.error("'setn' is obsolete");
+        });
+        Function.add(library, "maxn", (run, with) -> {
+            double most = 0;
+            Object[] next = BaseLibrary.next(run, with.table(1), NIL);
+            while (next[0] != NIL) {
+                most = next[0] instanceof Double number ? Math.max(most, number) : most;
+                next = BaseLibrary.next(run, with.table(1), next[0]);
+            }
+            return Function.values(most);
+        });
+        Function.add(library, "insert", TableLibrary::insert);
+        Function.add(library, "remove", TableLibrary::remove);
+        Function.add(library, "concat", TableLibrary::concat);
+        Function.add(library, "sort", (run, with) -> {
+            Object less = with.has(2) ? with.function(2) : NIL;
+            with.table(1).reorder(values -> sort(run, values, less));
+            return Function.NOTHING;
+        });
+        Function.add(library, "foreach", (run, with) -> {
+            Object[] next = BaseLibrary.next(run, with.table(1), NIL);
+            while (next[0] != NIL) {
+                Object[] found = run.call(with.function(2), next[0], next[1]);
+                if (Operators.first(found) != NIL) {
+                    return Function.values(found[0]);
+                }
+                next = BaseLibrary.next(run, with.table(1), next[0]);
+            }
+            return Function.NOTHING;
+        });
+        Function.add(library, "foreachi", (run, with) -> {
+            for (int i = 1; i <= with.table(1).length(); i++) {
+                Object[] found =
+                        run.call(with.function(2), (double) i, with.table(1).get(i));
+                if (Operators.first(found) != NIL) {
+                    return Function.values(found[0]);
+                }
+            }
+            return Function.NOTHING;
+        });
+        return library;
+    }
+
+    private static Object[] insert(Run run, Arguments with) {
+        Table table = with.table(1);
+        int end = table.length() + 1;
+        if (with.count() == 2) {
+            Operators.set(run, table, (double) end, with.get(2));
+            return Function.NOTHING;
+        }
+        if (with.count() != 3) {
+            throw run.error("wrong number of arguments to 'insert'");
+        }
+        int place = with.integer(2);
+        for (int i = Math.max(end, place); i > place; i--) {
+            run.step();
+            Operators.set(run, table, (double) i, table.get(i - 1));
+        }
+        Operators.set(run, table, (double) place, with.get(3));
+        return Function.NOTHING;
+    }
+
+    private static Object[] remove(Run run, Arguments with) {
+        Table table = with.table(1);
+        int end = table.length();
+        int place = with.integer(2, end);
+        if (place < 1 || place > end) {
+            return Function.NOTHING;
+        }
+        Object removed = table.get(place);
+        for (int i = place; i < end; i++) {
+            run.step();
+            Operators.set(run, table, (double) i, table.get(i + 1));
+        }
+        Operators.set(run, table, (double) end, NIL);
+        return Function.values(removed);
+    }
+
+    private static Object[] concat(Run run, Arguments with) {
+        Table table = with.table(1);
+        byte[] between = with.has(2) ? with.string(2).bytes() : new byte[0];
+        int from = with.integer(3, 1);
+        int to = with.integer(4, table.length());
+        ByteArrayOutputStream joined = new ByteArrayOutputStream();
+        for (int i = from; i <= to; i++) {
+            run.step();
+            LuaString text = Operators.toText(table.get(i));
+            if (text == null) {
+                throw run.error("invalid value (" + Operators.type(table.get(i)) + ") at index " + i
+                        + " in table for 'concat'");
+            }
+            run.build(2L * (text.length() + between.length));
+            joined.writeBytes(text.bytes());
+            if (i < to) {
+                joined.writeBytes(between);
+            }
+        }
+        return Function.values(LuaString.of(joined.toByteArray()));
+    }
+
+    /** Sorts by halves; a wrong order function gives a wrong order, and no more. */
+    private static void sort(Run run, Object[] values, Object less) {
+        run.build((long) values.length * Table.ENTRY_BYTES);
+        sort(run, values.clone(), values, 0, values.length, less);
+    }
+
+    private static void sort(Run run, Object[] from, Object[] to, int first, int end, Object less) {
+        if (end - first < 2) {
+            return;
+        }
+        int middle = first + end >>> 1;
+        sort(run, to, from, first, middle, less);
+        sort(run, to, from, middle, end, less);
+        int left = first;
+        int right = middle;
+        for (int i = first; i < end; i++) {
+            run.step();
+            boolean takesRight = left == middle || right < end && isLess(run, from[right], from[left], less);
+            to[i] = takesRight ? from[right++] : from[left++];
+        }
+    }
+
+    private static boolean isLess(Run run, Object a, Object b, Object less) {
+        return less == NIL ? Operators.isLess(run, a, b) : Operators.isTrue(Operators.first(run.call(less, a, b)));
+    }
+
+    /** Values without those at the end that are nil. */
+    static Object[] trimmed(Object[] values) {
+        int count = values.length;
+        while (count > 0 && values[count - 1] == NIL) {
+            count--;
+        }
+        return Arrays.copyOf(values, count);
+    }
+}

@@ -1,0 +1,76 @@
+package io.stave.server.replica;
+
+import io.stave.BatchResult;
+import io.stave.Stave;
+import io.stave.server.service.Key;
+import io.stave.server.service.State.Write;
+import java.util.List;
+
+/**
+ * A round of a server on its own: each write has a version of its own, and is judged by what its namespace may have.
+ * Whoever only reads, or tries what would become of a transaction, uses one too, and does not commit it.
+ */
+final class LocalRound extends Round {
+
+    private static final long MOST_READ =
+            Math.min(64L << 20, Runtime.getRuntime().maxMemory() / 16);
+
+    /** All that is written is in memory. */
+    private static final long MOST_WRITTEN =
+            Math.min(Round.MOST_WRITTEN, Runtime.getRuntime().maxMemory() / 8);
+
+    private final long first;
+
+    /**
+     * Creates it.
+     *
+     * @param first the version of the first write; 0 to leave them to the store
+     */
+    LocalRound(Stave store, Usage usage, long now, long first) {
+        super(store, usage, now, MOST_READ, MOST_WRITTEN);
+        this.first = first;
+    }
+
+    @Override
+    void take(Write write) {
+        if (usage.isLimited()) {
+            usage.add(write, this);
+        }
+        if (first != 0) {
+            write.numbered(first + writes().size());
+        }
+    }
+
+    @Override
+    void giveBack(List<Write> undone) {
+        if (usage.isLimited()) {
+            undone.forEach(usage::remove);
+        }
+    }
+
+    @Override
+    boolean isStored(Key key) {
+        return store.contains(key.stored());
+    }
+
+    @Override
+    int writesSince(Write write) {
+        return writes().size() - writes().lastIndexOf(write);
+    }
+
+    @Override
+    void committed(BatchResult result) {
+        int stored = 0;
+        for (Write write : writes()) {
+            if (first == 0 && !isReplaced(write)) {
+                write.numbered(result.version(stored++));
+            }
+            write.value = null; // The answer needs its version alone.
+        }
+        if (first == 0) {
+            writes().stream()
+                    .filter(this::isReplaced)
+                    .forEach(write -> write.numbered(newest(write).version()));
+        }
+    }
+}

@@ -1,0 +1,454 @@
+package io.stave.server.replica.codec;
+
+import io.stave.server.service.Command;
+import io.stave.server.service.Command.Add;
+import io.stave.server.service.Command.AddChunk;
+import io.stave.server.service.Command.AddDecimal;
+import io.stave.server.service.Command.Append;
+import io.stave.server.service.Command.Copy;
+import io.stave.server.service.Command.Delete;
+import io.stave.server.service.Command.Divide;
+import io.stave.server.service.Command.DropChunks;
+import io.stave.server.service.Command.Get;
+import io.stave.server.service.Command.Put;
+import io.stave.server.service.Command.PutNew;
+import io.stave.server.service.Command.RaiseVersions;
+import io.stave.server.service.Command.SetExpiry;
+import io.stave.server.service.Command.SetRange;
+import io.stave.server.service.Condition;
+import io.stave.server.service.HandOff;
+import io.stave.server.service.Hash.Field;
+import io.stave.server.service.HashCommand;
+import io.stave.server.service.HashCommand.AddDecimalToField;
+import io.stave.server.service.HashCommand.AddToField;
+import io.stave.server.service.HashCommand.DeleteFields;
+import io.stave.server.service.HashCommand.SetFields;
+import io.stave.server.service.Key;
+import io.stave.server.service.Namespace;
+import io.stave.server.service.ServiceException;
+import io.stave.server.service.ServiceException.Reason;
+import io.stave.server.service.Slots;
+import io.stave.server.service.Transaction;
+import io.stave.server.service.Transaction.Idempotency;
+import io.stave.server.service.Transaction.Requirement;
+import io.stave.server.service.Value.Chunks;
+import io.stave.server.service.Value.Type;
+import java.io.ByteArrayOutputStream;
+import java.io.DataOutputStream;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.math.BigDecimal;
+import java.nio.BufferUnderflowException;
+import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
+import java.util.List;
+
+/**
+ * The bytes of a transaction in a replicated log, big-endian. Later forms have other numbers, and this one stays
+ * readable: replicas read it again after every start.
+ *
+ * <pre>
+ * form = 1 (1)
+ * time: milliseconds since 1970, set by the leader (8)
+ * flags (1): 1 all or nothing, 2 idempotency; set by the leader: 4 notes conditions, 8 notes times
+ * if idempotency: namespace, key, digest (32)
+ * requirements: count (4), then of each: key, condition (8)
+ * commands: count (4), then of each: kind (1), key, and its other fields in their order
+ * </pre>
+ *
+ * <p>A key is its bytes in the store, with their length (2) before them; all other bytes have a length of 4. A
+ * condition is {@link Condition#number}.
+ */
+public final class TransactionForm {
+
+    /** Has values that are put under a condition say so, for hand-offs that come later. */
+    public static final int NOTES_CONDITIONS = 4;
+
+    /** Has noted when a key was written or deleted, where its value will not say it; likewise. */
+    public static final int NOTES_TIMES = 8;
+
+    /**
+     * A transaction, the time at which the leader has appended it to the log, and what it wants to have noted:
+     * {@link #NOTES_CONDITIONS}, {@link #NOTES_TIMES}.
+     */
+    public record Stamped(long time, int notes, Transaction transaction) {}
+
+    private static final byte FORM = 1;
+    private static final int TIME_OFFSET = 1;
+    private static final int FLAGS_OFFSET = TIME_OFFSET + Long.BYTES;
+
+    private static final int ALL_OR_NOTHING = 1;
+    private static final int IDEMPOTENCY = 2;
+
+    private static final int DIGEST_LENGTH = 32;
+
+    private static final byte GET = 1;
+    private static final byte PUT = 2;
+    private static final byte PUT_NEW = 3;
+    private static final byte DELETE = 4;
+    private static final byte SET_EXPIRY = 5;
+    private static final byte ADD = 6;
+    private static final byte ADD_DECIMAL = 7;
+    private static final byte APPEND = 8;
+    private static final byte SET_RANGE = 9;
+    private static final byte COPY = 10;
+    private static final byte ADD_CHUNK = 11;
+    private static final byte DROP_CHUNKS = 12;
+    private static final byte DIVIDE = 13;
+    private static final byte HAND_OFF = 14;
+    private static final byte RAISE_VERSIONS = 15;
+    private static final byte SET_FIELDS = 16;
+    private static final byte DELETE_FIELDS = 17;
+    private static final byte ADD_TO_FIELD = 18;
+    private static final byte ADD_DECIMAL_TO_FIELD = 19;
+    private static final byte DIVIDE_INHERITING = 20;
+    private static final byte HAND_OFF_WITH_VERSION = 21;
+
+    private static final int HAS_CHUNKS = 1;
+    private static final int HAS_CONTENT_TYPE = 2;
+    private static final int PREVIOUS = 4;
+    private static final int HASH = 8;
+
+    /** What an entry has beside keys and values, about. */
+    private static final int OVERHEAD = 128;
+
+    private static final SetExpiry.When[] WHENS = SetExpiry.When.values();
+
+    private TransactionForm() {}
+
+    /** Writes a transaction, without a time. */
+    public static byte[] encode(Transaction transaction) {
+        ByteArrayOutputStream bytes = new ByteArrayOutputStream((int) transaction.bytes() + OVERHEAD);
+        try (DataOutputStream out = new DataOutputStream(bytes)) {
+            Idempotency idempotency = transaction.idempotency();
+            out.writeByte(FORM);
+            out.writeLong(0);
+            out.writeByte((transaction.allOrNothing() ? ALL_OR_NOTHING : 0) | (idempotency == null ? 0 : IDEMPOTENCY));
+            if (idempotency != null) {
+                write(idempotency.namespace().name().getBytes(StandardCharsets.US_ASCII), out);
+                write(idempotency.key(), out);
+                out.write(idempotency.digest(), 0, DIGEST_LENGTH);
+            }
+            out.writeInt(transaction.requirements().size());
+            for (Requirement requirement : transaction.requirements()) {
+                write(requirement.key(), out);
+                out.writeLong(requirement.condition().number());
+            }
+            out.writeInt(transaction.commands().size());
+            for (Command command : transaction.commands()) {
+                write(command, out);
+            }
+        } catch (IOException e) {
+            throw new UncheckedIOException("memory does not fail", e);
+        }
+        return bytes.toByteArray();
+    }
+
+    /** Sets the time at which an encoded transaction takes effect, in milliseconds since 1970. */
+    public static void stamp(byte[] encoded, long time) {
+        stamp(encoded, time, 0);
+    }
+
+    /** Likewise, and what is to be noted: {@link #NOTES_CONDITIONS}, {@link #NOTES_TIMES}, both or 0. */
+    public static void stamp(byte[] encoded, long time, int notes) {
+        ByteBuffer.wrap(encoded).putLong(TIME_OFFSET, time);
+        encoded[FLAGS_OFFSET] = (byte) (encoded[FLAGS_OFFSET] & (ALL_OR_NOTHING | IDEMPOTENCY) | notes);
+    }
+
+    /** Says until when a leader may take a transaction, in milliseconds since 1970: the network may bring it later. */
+    public static void expire(byte[] encoded, long time) {
+        stamp(encoded, -time);
+    }
+
+    /** {@return whether a transaction has come after the time that {@link #expire} has set, if it did} */
+    public static boolean hasExpired(byte[] encoded, long now) {
+        long time = ByteBuffer.wrap(encoded).getLong(TIME_OFFSET);
+        return time < 0 && now > -time;
+    }
+
+    private static void write(byte[] bytes, DataOutputStream out) throws IOException {
+        out.writeInt(bytes.length);
+        out.write(bytes);
+    }
+
+    private static void write(Key key, DataOutputStream out) throws IOException {
+        out.writeShort(key.stored().length);
+        out.write(key.stored());
+    }
+
+    private static void write(Command command, DataOutputStream out) throws IOException {
+        if (command instanceof Get get) {
+            begin(GET, get.key(), out);
+        } else if (command instanceof Put put) {
+            begin(PUT, put.key(), out);
+            writeFields(put, out);
+        } else if (command instanceof PutNew several) {
+            out.writeByte(PUT_NEW);
+            out.writeInt(several.puts().size());
+            for (Put put : several.puts()) {
+                write(put.key(), out);
+                writeFields(put, out);
+            }
+        } else if (command instanceof Delete delete) {
+            begin(DELETE, delete.key(), out);
+            out.writeLong(delete.condition().number());
+            out.writeBoolean(delete.previous());
+        } else if (command instanceof SetExpiry change) {
+            begin(SET_EXPIRY, change.key(), out);
+            out.writeLong(change.expiry());
+            out.writeByte(change.when().ordinal());
+        } else if (command instanceof Add add) {
+            begin(ADD, add.key(), out);
+            out.writeLong(add.by());
+        } else if (command instanceof AddDecimal add) {
+            begin(ADD_DECIMAL, add.key(), out);
+            write(add.by().toString().getBytes(StandardCharsets.US_ASCII), out);
+        } else if (command instanceof Append append) {
+            begin(APPEND, append.key(), out);
+            write(append.suffix(), out);
+        } else if (command instanceof SetRange change) {
+            begin(SET_RANGE, change.key(), out);
+            out.writeLong(change.offset());
+            write(change.part(), out);
+        } else if (command instanceof Copy copy) {
+            begin(COPY, copy.key(), out);
+            write(copy.to(), out);
+            out.writeBoolean(copy.replace());
+            out.writeBoolean(copy.move());
+        } else if (command instanceof AddChunk chunk) {
+            begin(ADD_CHUNK, chunk.key(), out);
+            out.writeLong(chunk.id());
+            out.writeInt(chunk.number());
+            write(chunk.piece(), out);
+        } else if (command instanceof DropChunks drop) {
+            begin(DROP_CHUNKS, drop.key(), out);
+            out.writeLong(drop.id());
+        } else if (command instanceof Divide divide) {
+            begin(divide.inherits() ? DIVIDE_INHERITING : DIVIDE, divide.key(), out);
+            out.writeInt(divide.group());
+            out.write(divide.slots().encode());
+            write(String.join(",", divide.members()).getBytes(StandardCharsets.US_ASCII), out);
+        } else if (command instanceof RaiseVersions raise) {
+            begin(RAISE_VERSIONS, raise.key(), out);
+            out.writeLong(raise.epoch());
+        } else if (command instanceof HashCommand change) {
+            write(change, out);
+        } else if (command instanceof HandOff handOff) {
+            write(handOff, out);
+        } else {
+            throw new IllegalArgumentException("no form for " + command.getClass());
+        }
+    }
+
+    private static void write(HandOff handOff, DataOutputStream out) throws IOException {
+        boolean hasVersion = handOff.known() != HandOff.NO_VERSION;
+        out.writeByte(hasVersion ? HAND_OFF_WITH_VERSION : HAND_OFF);
+        out.writeLong(handOff.taken());
+        out.writeLong(handOff.since());
+        if (hasVersion) {
+            out.writeLong(handOff.known());
+            out.writeBoolean(handOff.sure());
+        }
+        write(handOff.write(), out);
+    }
+
+    private static void write(HashCommand command, DataOutputStream out) throws IOException {
+        if (command instanceof SetFields set) {
+            begin(SET_FIELDS, set.key(), out);
+            out.writeBoolean(set.onlyNew());
+            out.writeInt(set.fields().size());
+            for (Field field : set.fields()) {
+                write(field.name(), out);
+                write(field.value(), out);
+            }
+        } else if (command instanceof DeleteFields delete) {
+            begin(DELETE_FIELDS, delete.key(), out);
+            out.writeInt(delete.names().size());
+            for (byte[] name : delete.names()) {
+                write(name, out);
+            }
+        } else if (command instanceof AddToField add) {
+            begin(ADD_TO_FIELD, add.key(), out);
+            write(add.name(), out);
+            out.writeLong(add.by());
+        } else if (command instanceof AddDecimalToField add) {
+            begin(ADD_DECIMAL_TO_FIELD, add.key(), out);
+            write(add.name(), out);
+            write(add.by().toString().getBytes(StandardCharsets.US_ASCII), out);
+        }
+    }
+
+    private static void begin(byte kind, Key key, DataOutputStream out) throws IOException {
+        out.writeByte(kind);
+        write(key, out);
+    }
+
+    private static void writeFields(Put put, DataOutputStream out) throws IOException {
+        Chunks chunks = put.chunks();
+        String type = put.contentType();
+        out.writeByte((chunks == null ? 0 : HAS_CHUNKS)
+                | (type == null ? 0 : HAS_CONTENT_TYPE)
+                | (put.previous() ? PREVIOUS : 0)
+                | (put.type() == Type.HASH ? HASH : 0));
+        write(put.value(), out);
+        if (chunks != null) {
+            out.writeLong(chunks.id());
+            out.writeLong(chunks.length());
+        }
+        if (type != null) {
+            write(type.getBytes(StandardCharsets.US_ASCII), out);
+        }
+        out.writeLong(put.expiry());
+        out.writeLong(put.condition().number());
+    }
+
+    /**
+     * Reads an encoded transaction: it must not be in the log for good if this release cannot apply it.
+     *
+     * @throws ServiceException if it cannot
+     */
+    public static Transaction read(byte[] encoded) {
+        return decode(ByteBuffer.wrap(encoded)).transaction();
+    }
+
+    /**
+     * Reads what {@link #encode} and {@link #stamp} have written.
+     *
+     * @throws ServiceException if it is of a later release, or damaged
+     */
+    public static Stamped decode(ByteBuffer encoded) {
+        ByteBuffer in = encoded.duplicate();
+        try {
+            byte form = in.get();
+            if (form != FORM) {
+                throw new IllegalArgumentException("it has form " + form);
+            }
+            long time = in.getLong();
+            int flags = in.get();
+            if ((flags & ~(ALL_OR_NOTHING | IDEMPOTENCY | NOTES_CONDITIONS | NOTES_TIMES)) != 0) {
+                throw new IllegalArgumentException("it has flags " + flags);
+            }
+            Idempotency idempotency = (flags & IDEMPOTENCY) == 0
+                    ? null
+                    : new Idempotency(Namespace.of(text(in)), bytes(in), bytes(in, DIGEST_LENGTH));
+            List<Requirement> requirements = new ArrayList<>();
+            for (int left = in.getInt(); left > 0; left--) {
+                requirements.add(new Requirement(key(in), Condition.of(in.getLong())));
+            }
+            List<Command> commands = new ArrayList<>();
+            for (int left = in.getInt(); left > 0; left--) {
+                commands.add(command(in));
+            }
+            if (in.hasRemaining()) {
+                throw new IllegalArgumentException(in.remaining() + " bytes are left over");
+            }
+            return new Stamped(
+                    time,
+                    flags & (NOTES_CONDITIONS | NOTES_TIMES),
+                    new Transaction(commands, requirements, (flags & ALL_OR_NOTHING) != 0, idempotency));
+        } catch (BufferUnderflowException | IndexOutOfBoundsException | IllegalArgumentException e) {
+            throw new ServiceException(
+                    Reason.DAMAGED,
+                    "a transaction of the log cannot be read, " + e.getMessage()
+                            + "; if a newer release has written it, use that one",
+                    e);
+        }
+    }
+
+    private static Command command(ByteBuffer in) {
+        byte kind = in.get();
+        if (kind == PUT_NEW) {
+            List<Put> puts = new ArrayList<>();
+            for (int left = in.getInt(); left > 0; left--) {
+                puts.add(put(key(in), in));
+            }
+            return new PutNew(puts);
+        }
+        if (kind == HAND_OFF || kind == HAND_OFF_WITH_VERSION) {
+            long taken = in.getLong();
+            long since = in.getLong();
+            long known = kind == HAND_OFF ? HandOff.NO_VERSION : in.getLong();
+            boolean sure = kind == HAND_OFF || in.get() != 0;
+            return new HandOff(command(in), taken, since, known, sure);
+        }
+        Key key = key(in);
+        return switch (kind) {
+            case GET -> new Get(key);
+            case PUT -> put(key, in);
+            case DELETE -> new Delete(key, Condition.of(in.getLong()), in.get() != 0);
+            case SET_EXPIRY -> new SetExpiry(key, in.getLong(), WHENS[in.get()]);
+            case ADD -> new Add(key, in.getLong());
+            case ADD_DECIMAL -> new AddDecimal(key, new BigDecimal(text(in)));
+            case APPEND -> new Append(key, bytes(in));
+            case SET_RANGE -> new SetRange(key, in.getLong(), bytes(in));
+            case COPY -> new Copy(key, key(in), in.get() != 0, in.get() != 0);
+            case ADD_CHUNK -> new AddChunk(key, in.getLong(), in.getInt(), bytes(in));
+            case DROP_CHUNKS -> new DropChunks(key, in.getLong());
+            case DIVIDE, DIVIDE_INHERITING ->
+                new Divide(in.getInt(), Slots.decode(in), List.of(text(in).split(",")), kind != DIVIDE);
+            case RAISE_VERSIONS -> new RaiseVersions(in.getLong());
+            case SET_FIELDS -> new SetFields(key, in.get() != 0, fields(in));
+            case DELETE_FIELDS -> new DeleteFields(key, names(in));
+            case ADD_TO_FIELD -> new AddToField(key, bytes(in), in.getLong());
+            case ADD_DECIMAL_TO_FIELD -> new AddDecimalToField(key, bytes(in), new BigDecimal(text(in)));
+            default -> throw new IllegalArgumentException("it has a command of kind " + kind);
+        };
+    }
+
+    private static List<Field> fields(ByteBuffer in) {
+        List<Field> fields = new ArrayList<>();
+        for (int left = in.getInt(); left > 0; left--) {
+            fields.add(new Field(bytes(in), bytes(in)));
+        }
+        return fields;
+    }
+
+    private static List<byte[]> names(ByteBuffer in) {
+        List<byte[]> names = new ArrayList<>();
+        for (int left = in.getInt(); left > 0; left--) {
+            names.add(bytes(in));
+        }
+        return names;
+    }
+
+    private static Put put(Key key, ByteBuffer in) {
+        int flags = in.get();
+        if ((flags & ~(HAS_CHUNKS | HAS_CONTENT_TYPE | PREVIOUS | HASH)) != 0) {
+            throw new IllegalArgumentException("it has a put with flags " + flags);
+        }
+        byte[] value = bytes(in);
+        Chunks chunks = (flags & HAS_CHUNKS) == 0 ? null : new Chunks(in.getLong(), in.getLong());
+        String contentType = (flags & HAS_CONTENT_TYPE) == 0 ? null : text(in);
+        return new Put(
+                key,
+                value,
+                chunks,
+                contentType,
+                in.getLong(),
+                Condition.of(in.getLong()),
+                (flags & PREVIOUS) != 0,
+                (flags & HASH) == 0 ? Type.STRING : Type.HASH);
+    }
+
+    private static Key key(ByteBuffer in) {
+        return Key.ofStored(bytes(in, Short.toUnsignedInt(in.getShort())));
+    }
+
+    private static String text(ByteBuffer in) {
+        return new String(bytes(in), StandardCharsets.US_ASCII);
+    }
+
+    private static byte[] bytes(ByteBuffer in) {
+        return bytes(in, in.getInt());
+    }
+
+    private static byte[] bytes(ByteBuffer in, int length) {
+        if (length < 0 || length > in.remaining()) {
+            throw new BufferUnderflowException();
+        }
+        byte[] bytes = new byte[length];
+        in.get(bytes);
+        return bytes;
+    }
+}

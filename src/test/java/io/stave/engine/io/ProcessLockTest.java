@@ -1,0 +1,251 @@
+package io.stave.engine.io;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertNotNull;
+import static org.junit.jupiter.api.Assertions.assertNull;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
+
+import io.stave.ClassPaths;
+import io.stave.engine.support.Background;
+import java.io.Closeable;
+import java.io.IOException;
+import java.lang.reflect.Method;
+import java.net.URL;
+import java.net.URLClassLoader;
+import java.nio.channels.FileChannel;
+import java.nio.channels.FileLock;
+import java.nio.channels.OverlappingFileLockException;
+import java.nio.file.DirectoryStream;
+import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
+import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
+import java.util.List;
+import java.util.concurrent.atomic.AtomicBoolean;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** A lock holds against other processes, and nothing that is tried in this one loses it. */
+class ProcessLockTest {
+    private static final Path DESCRIPTORS = Path.of("/proc/self/fd");
+
+    @TempDir
+    Path path;
+
+    private String tryInAnotherProcess() throws Exception {
+        ChildJvm.Outcome outcome = ChildJvm.run(ChildJvm.thisJava(), List.of(), "lock", path.toString());
+        assertEquals("", outcome.err());
+        assertEquals(0, outcome.exit());
+        return outcome.out().strip();
+    }
+
+    @Test
+    void lockOfAnotherProcessRefusesUntilItEnds() throws Exception {
+        Process holder = new ProcessBuilder(ChildJvm.command(ChildJvm.thisJava(), List.of(), "hold", path.toString()))
+                .redirectErrorStream(true)
+                .start();
+        try (StoreDirectory directory = RealDirectory.open(path)) {
+            assertEquals("READY", holder.inputReader().readLine());
+            assertNull(directory.tryLock("LOCK"));
+            holder.getOutputStream().close();
+            assertEquals(0, holder.waitFor());
+            try (Closeable lock = directory.tryLock("LOCK")) {
+                assertNotNull(lock);
+            }
+        } finally {
+            holder.destroyForcibly();
+        }
+    }
+
+    @Test
+    void lockOfAKilledProcessIsFree() throws Exception {
+        Process holder = new ProcessBuilder(ChildJvm.command(ChildJvm.thisJava(), List.of(), "hold", path.toString()))
+                .redirectErrorStream(true)
+                .start();
+        try (StoreDirectory directory = RealDirectory.open(path)) {
+            assertEquals("READY", holder.inputReader().readLine());
+            holder.destroyForcibly();
+            assertEquals(128 + 9, holder.waitFor());
+            try (Closeable lock = directory.tryLock("LOCK")) {
+                assertNotNull(lock);
+            }
+        } finally {
+            holder.destroyForcibly();
+        }
+    }
+
+    @Test
+    void refusedAttemptsInThisProcessDoNotLoseTheLock() throws Exception {
+        Path link = Files.createTempDirectory("link").resolve("store");
+        Files.createSymbolicLink(link, path);
+        try (StoreDirectory directory = RealDirectory.open(path);
+                StoreDirectory again = RealDirectory.open(path);
+                StoreDirectory byAnotherPath = RealDirectory.open(link);
+                Closeable lock = directory.tryLock("LOCK")) {
+            assertNotNull(lock);
+            assertNull(directory.tryLock("LOCK"));
+            assertNull(again.tryLock("LOCK"));
+            assertNull(byAnotherPath.tryLock("LOCK"));
+            assertEquals("REFUSED", tryInAnotherProcess());
+        } finally {
+            Files.delete(link);
+            Files.delete(link.getParent());
+        }
+        assertEquals("LOCKED", tryInAnotherProcess());
+    }
+
+    /** Closing any descriptor of the file drops the lock: so there is one and no other. */
+    @Test
+    void lockFileIsOpenOnceHoweverOftenItIsTried() throws IOException {
+        assumeTrue(Files.isDirectory(DESCRIPTORS), "there is no " + DESCRIPTORS);
+        try (StoreDirectory directory = RealDirectory.open(path)) {
+            Closeable stale = directory.tryLock("LOCK");
+            assertNotNull(stale);
+            stale.close();
+            try (Closeable lock = directory.tryLock("LOCK")) {
+                assertNotNull(lock);
+                stale.close(); // twice: not its lock any more
+                assertNull(directory.tryLock("LOCK"));
+                assertEquals(1, descriptors());
+            }
+            assertEquals(0, descriptors());
+        }
+    }
+
+    /** As a backup does that copies the directory from within the process. */
+    @Test
+    void lockThatOtherCodeHasDroppedIsTakenAgain() throws Exception {
+        try (StoreDirectory directory = RealDirectory.open(path);
+                Closeable lock = directory.tryLock("LOCK")) {
+            assertNotNull(lock);
+            assertEquals(0, Files.readAllBytes(path.resolve("LOCK")).length);
+            assertEquals("LOCKED", tryInAnotherProcess());
+            directory.create("a").close();
+            assertEquals("REFUSED", tryInAnotherProcess());
+        }
+    }
+
+    /** Whoever tries the lock has a part of it for an instant, and is not to be taken for its new owner. */
+    @Test
+    void interruptedThreadKeepsTheLockWhileSomebodyTriesIt() throws Exception {
+        AtomicBoolean tried = new AtomicBoolean();
+        try (StoreDirectory directory = RealDirectory.open(path);
+                Closeable lock = directory.tryLock("LOCK")) {
+            assertNotNull(lock);
+            Background<Boolean> keeper = Background.run(() -> {
+                Thread.currentThread().interrupt();
+                while (!tried.get()) {
+                    directory.keepLock();
+                }
+                return Thread.currentThread().isInterrupted();
+            });
+            try (FileChannel other = FileChannel.open(path.resolve("LOCK"), StandardOpenOption.WRITE);
+                    FileLock first = firstByte(other)) {
+                assertNotNull(first);
+                keeper.awaitWaiting();
+            } finally {
+                tried.set(true);
+            }
+            assertTrue(keeper.join());
+        }
+    }
+
+    /** Takes it in the moment in which the keeper takes it again. */
+    private static FileLock firstByte(FileChannel channel) throws IOException {
+        while (true) {
+            try {
+                return channel.lock(0, 1, false);
+            } catch (OverlappingFileLockException e) {
+                Thread.onSpinWait();
+            }
+        }
+    }
+
+    @Test
+    void deletedLockFileIsMadeAgain() throws Exception {
+        try (StoreDirectory directory = RealDirectory.open(path);
+                Closeable lock = directory.tryLock("LOCK")) {
+            assertNotNull(lock);
+            Files.delete(path.resolve("LOCK"));
+            directory.keepLock();
+            assertEquals("REFUSED", tryInAnotherProcess());
+            assertEquals(1, descriptors());
+        }
+        assertEquals("LOCKED", tryInAnotherProcess());
+    }
+
+    @Test
+    void whoeverHasLostTheLockToAnotherProcessChangesNothing() throws Exception {
+        try (StoreDirectory directory = RealDirectory.open(path);
+                Closeable lock = directory.tryLock("LOCK")) {
+            assertNotNull(lock);
+            directory.create("a").close();
+            Files.delete(path.resolve("LOCK"));
+            assertEquals("LOCKED", tryInAnotherProcess());
+            for (int i = 0; i < 2; i++) {
+                assertThrows(LockLostException.class, directory::keepLock);
+                assertThrows(LockLostException.class, () -> directory.create("b"));
+                assertThrows(LockLostException.class, () -> directory.delete("a"));
+                Files.deleteIfExists(path.resolve("LOCK")); // it stays lost
+            }
+            assertEquals(List.of("a"), directory.list());
+        }
+    }
+
+    private long descriptors() throws IOException {
+        Path lock = path.toRealPath().resolve("LOCK");
+        long count = 0;
+        try (DirectoryStream<Path> all = Files.newDirectoryStream(DESCRIPTORS)) {
+            for (Path one : all) {
+                try {
+                    count += Files.readSymbolicLink(one).equals(lock) ? 1 : 0;
+                } catch (NoSuchFileException e) {
+                    continue; // closed meanwhile
+                }
+            }
+        }
+        return count;
+    }
+
+    /** Another copy of the library, as another web application in the same JVM would have it. */
+    @Test
+    void attemptsOfAnotherClassLoaderDoNotLoseTheLock() throws Exception {
+        URL[] classes = {Path.of(ClassPaths.of(RealDirectory.class)).toUri().toURL()};
+        try (URLClassLoader loader = new URLClassLoader(classes, ClassLoader.getPlatformClassLoader());
+                StoreDirectory directory = RealDirectory.open(path)) {
+            Class<?> copy = loader.loadClass(RealDirectory.class.getName());
+            Closeable other = (Closeable) copy.getMethod("open", Path.class).invoke(null, path);
+            Method tryLock = copy.getMethod("tryLock", String.class);
+            try (Closeable lock = directory.tryLock("LOCK")) {
+                assertNotNull(lock);
+                for (int i = 0; i < 3; i++) {
+                    assertNull(tryLock.invoke(other, "LOCK"));
+                }
+                other.close();
+                assertEquals("REFUSED", tryInAnotherProcess());
+            }
+            Closeable second = (Closeable) copy.getMethod("open", Path.class).invoke(null, path);
+            try (Closeable lock = (Closeable) tryLock.invoke(second, "LOCK")) {
+                assertNotNull(lock);
+                assertNull(directory.tryLock("LOCK"));
+                assertEquals("REFUSED", tryInAnotherProcess());
+            }
+            second.close();
+            try (Closeable lock = directory.tryLock("LOCK")) {
+                assertNotNull(lock);
+            }
+        }
+        assertEquals("LOCKED", tryInAnotherProcess());
+    }
+
+    @Test
+    void lockFileThatCannotBeOpenedIsNamed() throws IOException {
+        Files.createDirectory(path.resolve("LOCK"));
+        try (StoreDirectory directory = RealDirectory.open(path)) {
+            IOException failure = assertThrows(IOException.class, () -> directory.tryLock("LOCK"));
+            StoreDirectoryContract.assertNames("LOCK", failure);
+        }
+    }
+}

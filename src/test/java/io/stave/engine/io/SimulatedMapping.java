@@ -1,0 +1,100 @@
+package io.stave.engine.io;
+
+import java.nio.ByteBuffer;
+import java.nio.ByteOrder;
+import java.util.Arrays;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A mapping of a simulated file: a copy of its bytes that every later write is copied into too. Released, it turns into
+ * {@link #POISON}, so that whoever still reads it reads nonsense, as one would after an unmap and a new map at the same
+ * place.
+ */
+final class SimulatedMapping implements Mapping {
+
+    /** What released memory is filled with. */
+    static final byte POISON = (byte) 0xDB;
+
+    private final SimulatedDirectory directory;
+    private final SimulatedDisk.Node node;
+    private final String name;
+    private final int start;
+    private final byte[] bytes;
+    private volatile @Nullable ByteBuffer buffer;
+    private int lent; // guarded by the directory
+
+    /** To be made with the directory locked. */
+    SimulatedMapping(SimulatedDirectory directory, SimulatedDisk.Node node, String name, int start, int length) {
+        this.directory = directory;
+        this.node = node;
+        this.name = name;
+        this.start = start;
+        this.bytes = new byte[length];
+        node.seen.read(start, bytes, 0, length);
+        node.mappings.add(this);
+        this.buffer = ByteBuffer.wrap(bytes).asReadOnlyBuffer().order(ByteOrder.LITTLE_ENDIAN);
+    }
+
+    /** The file was written; the directory is locked. */
+    void written(int position, byte[] source) {
+        int from = Math.max(0, start - position);
+        int count = Math.min(position + source.length - start, bytes.length) - Math.max(0, position - start);
+        if (count > 0) {
+            System.arraycopy(source, from, bytes, position + from - start, count);
+        }
+    }
+
+    @Override
+    public int length() {
+        return bytes.length;
+    }
+
+    @Override
+    public ByteBuffer buffer() {
+        ByteBuffer held = buffer;
+        if (held == null) {
+            throw new IllegalStateException(this + " was released");
+        }
+        return held;
+    }
+
+    @Override
+    public ByteBuffer lend(int offset, int length) {
+        synchronized (directory) {
+            ByteBuffer part = buffer().slice(offset, length);
+            lent++;
+            return part;
+        }
+    }
+
+    @Override
+    public void giveBack() {
+        synchronized (directory) {
+            lent--;
+            freeIfUnused();
+        }
+    }
+
+    @Override
+    public void release() {
+        synchronized (directory) {
+            if (buffer != null) {
+                buffer = null;
+                freeIfUnused();
+            }
+        }
+    }
+
+    private void freeIfUnused() {
+        if (buffer == null && lent == 0) {
+            node.mappings.remove(this);
+            directory.ended(this);
+            Arrays.fill(bytes, POISON);
+        }
+    }
+
+    @Override
+    public String toString() {
+        return "mapping of " + name + " [" + start + ", " + (start + bytes.length) + ")";
+    }
+}

@@ -1,0 +1,9 @@
+package io.stave.engine.io;
+
+/** The contract, on the simulation. */
+class SimulatedStoreDirectoryTest extends StoreDirectoryContract {
+    @Override
+    StoreDirectory newDirectory() {
+        return new SimulatedDirectory();
+    }
+}

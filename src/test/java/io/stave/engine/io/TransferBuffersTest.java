@@ -1,0 +1,73 @@
+package io.stave.engine.io;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertNotSame;
+import static org.junit.jupiter.api.Assertions.assertSame;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.stave.engine.support.Background;
+import java.nio.ByteBuffer;
+import java.util.concurrent.atomic.AtomicInteger;
+import org.junit.jupiter.api.Test;
+
+class TransferBuffersTest {
+
+    /** How many more allocations succeed. */
+    private final AtomicInteger available = new AtomicInteger(100);
+
+    private final TransferBuffers pool = new TransferBuffers(2, length -> {
+        if (available.getAndDecrement() <= 0) {
+            throw new OutOfMemoryError("Cannot reserve direct buffer memory");
+        }
+        return ByteBuffer.allocateDirect(length);
+    });
+
+    @Test
+    void releasedBufferIsReusedAndCleared() {
+        ByteBuffer first = pool.acquire();
+        pool.release(first.limit(10).position(3));
+        assertSame(first, pool.acquire());
+        assertEquals(TransferBuffers.LENGTH, first.remaining());
+        assertNotSame(first, pool.acquire());
+    }
+
+    @Test
+    void exhaustedPoolOverflowsToTheHeapWithoutWaiting() {
+        ByteBuffer first = pool.acquire();
+        assertTrue(pool.acquire().isDirect());
+        ByteBuffer overflow = pool.acquire();
+        assertFalse(overflow.isDirect());
+        assertEquals(TransferBuffers.OVERFLOW_LENGTH, overflow.capacity());
+        pool.release(first);
+        pool.release(overflow);
+        assertSame(first, pool.acquire());
+        assertEquals(98, available.get());
+    }
+
+    @Test
+    void waitsForABufferIfDirectMemoryIsExhausted() throws Exception {
+        available.set(1);
+        ByteBuffer only = pool.acquire();
+        Background<ByteBuffer> waiter = Background.run(() -> {
+            Thread.currentThread().interrupt();
+            ByteBuffer buffer = pool.acquire();
+            assertTrue(Thread.interrupted());
+            return buffer;
+        });
+        waiter.awaitWaiting();
+        pool.release(only);
+        assertSame(only, waiter.join());
+    }
+
+    @Test
+    void failedAllocationsDoNotShrinkThePool() {
+        available.set(0);
+        assertThrows(OutOfMemoryError.class, pool::acquire);
+        assertThrows(OutOfMemoryError.class, pool::acquire);
+        available.set(2);
+        assertTrue(pool.acquire().isDirect());
+        assertTrue(pool.acquire().isDirect());
+    }
+}

@@ -1,0 +1,83 @@
+package io.stave.engine.io;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.channels.FileChannel;
+import java.nio.channels.FileChannel.MapMode;
+import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** The code that only Windows uses, as far as it can run on any system. */
+class WindowsFilesTest {
+
+    @TempDir
+    Path path;
+
+    @Test
+    void deleteAlsoRemovesWhatAnEarlierProcessRenamedAside() throws IOException {
+        Files.createFile(path.resolve("deleted-1.tmp"));
+        Path other = Files.createFile(path.resolve("other.tmp"));
+        Path file = Files.createFile(path.resolve("file"));
+        WindowsFiles windows = new WindowsFiles(path);
+
+        assertTrue(windows.delete(file));
+        assertFalse(windows.delete(file));
+
+        try (Stream<Path> left = Files.list(path)) {
+            assertEquals(List.of(other), left.toList());
+        }
+    }
+
+    @Test
+    void refusedRenameIsRetryableButAMissingSourceIsNot() throws IOException {
+        Path source = Files.writeString(path.resolve("source"), "new");
+        Path directory = Files.createDirectory(path.resolve("directory"));
+        Files.createFile(directory.resolve("file"));
+        assertThrows(FileInUseException.class, () -> WindowsFiles.rename(source, directory));
+
+        Path target = Files.writeString(path.resolve("target"), "old");
+        WindowsFiles.rename(source, target);
+        assertEquals("new", Files.readString(target));
+        assertThrows(NoSuchFileException.class, () -> WindowsFiles.rename(source, target));
+    }
+
+    @Test
+    void interruptNeitherFailsAMappingNorClosesItsChannel() throws IOException {
+        try (FileChannel file = FileChannel.open(Files.write(path.resolve("file"), new byte[3]))) {
+            Mapper mapper = new UninterruptibleMapper(Mapper.BEST);
+            Thread.currentThread().interrupt();
+            try {
+                mapper.map(file, MapMode.READ_ONLY, 0, 3).release();
+            } finally {
+                assertTrue(Thread.interrupted());
+            }
+            assertTrue(file.isOpen());
+            assertThrows(IOException.class, () -> mapper.map(file, MapMode.READ_ONLY, 0, 4));
+        }
+    }
+
+    @Test
+    void lentCopyOutlivesTheMapping() throws IOException {
+        try (FileChannel file = FileChannel.open(Files.write(path.resolve("file"), new byte[] {1, 2, 3}))) {
+            Mapping mapping = new CopyingMapping(Mapper.BEST.map(file, MapMode.READ_ONLY, 0, 3));
+            ByteBuffer lent = mapping.lend(1, 2);
+            mapping.giveBack();
+            mapping.release();
+
+            assertFalse(lent.isDirect());
+            assertTrue(lent.isReadOnly());
+            assertEquals(ByteBuffer.wrap(new byte[] {2, 3}), lent);
+            assertThrows(IllegalStateException.class, () -> mapping.lend(1, 2));
+        }
+    }
+}

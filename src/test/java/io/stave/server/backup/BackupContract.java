@@ -1,0 +1,403 @@
+package io.stave.server.backup;
+
+import static org.junit.jupiter.api.Assertions.assertArrayEquals;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.stave.server.backup.BackupException.Reason;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
+import java.nio.file.attribute.FileTime;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.List;
+import java.util.Map;
+import java.util.Random;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** What backups have to do, whatever the target. */
+abstract class BackupContract {
+
+    static final Progress QUIET = (done, total) -> {};
+
+    private static final String SERVER = "0123abcd";
+
+    @TempDir
+    Path directory;
+
+    /** Where the files of the target lie on this machine, each with a name that contains its own. */
+    abstract Path root();
+
+    abstract String address();
+
+    final Repository repository() {
+        return Repository.open(address(), true);
+    }
+
+    /** A server whose checkpoint is what the test has written. */
+    final class Node implements Checkpoint.Source {
+
+        private final String name;
+        private final String server;
+        private final Path data;
+
+        Node(String name, String server) throws IOException {
+            this.name = name;
+            this.server = server;
+            this.data = directory.resolve(name);
+            Files.createDirectories(data.resolve("checkpoint"));
+            Files.writeString(data.resolve("checkpoint/LOCK"), "");
+        }
+
+        Node write(String file, byte[] content) throws IOException {
+            Path next = data.resolve("next");
+            Files.write(next, content);
+            Files.move(next, data.resolve("checkpoint").resolve(file), StandardCopyOption.REPLACE_EXISTING);
+            return this;
+        }
+
+        Node write(String file, String content) throws IOException {
+            return write(file, content.getBytes());
+        }
+
+        @Override
+        public Checkpoint take() {
+            return new Checkpoint(data, data.resolve("checkpoint"), 7, server, name);
+        }
+    }
+
+    final Upload.Result back(Node node, Duration keep) {
+        try (Repository repository = repository()) {
+            return Upload.run(repository, node, keep, QUIET);
+        }
+    }
+
+    final Upload.Result back(Node node) {
+        return back(node, Duration.ZERO);
+    }
+
+    final Map<String, String> restored(String id) throws IOException {
+        Path data = Files.createTempDirectory(directory, "restored");
+        try (Repository repository = repository()) {
+            Restoration.run(repository, repository.read(id), data, QUIET);
+        }
+        Map<String, String> files = new TreeMap<>();
+        try (Stream<Path> all = Files.walk(data)) {
+            for (Path file : all.filter(Files::isRegularFile).toList()) {
+                files.put(data.relativize(file).toString(), Files.readString(file));
+            }
+        }
+        return files;
+    }
+
+    /** Lets time pass for what is in the target. */
+    final void age(Duration time) throws IOException {
+        try (Stream<Path> all = Files.walk(root())) {
+            for (Path file : all.filter(Files::isRegularFile).toList()) {
+                Files.setLastModifiedTime(
+                        file,
+                        FileTime.from(
+                                Files.getLastModifiedTime(file).toInstant().minus(time)));
+            }
+        }
+    }
+
+    final List<Path> files(String content) throws IOException {
+        String sum = Checksums.of(content.getBytes());
+        try (Stream<Path> all = Files.walk(root())) {
+            return all.filter(file -> file.getFileName().toString().contains(sum)
+                            && !file.toString().contains("damaged"))
+                    .toList();
+        }
+    }
+
+    final List<String> list() {
+        try (Repository repository = repository()) {
+            return repository.list();
+        }
+    }
+
+    final void sweep() {
+        try (Repository repository = repository()) {
+            repository.sweep();
+        }
+    }
+
+    @Test
+    void eachBackupIsWholeAndStoresOnlyWhatIsNew() throws IOException {
+        Node node = new Node("a", SERVER).write("1.seg", "one").write("MANIFEST", "first");
+        Files.writeString(node.data.resolve("tokens"), "token");
+        Upload.Result first = back(node);
+        node.write("2.seg", "two").write("MANIFEST", "second");
+        Upload.Result second = back(node);
+        assertEquals(3, first.files());
+        assertEquals(2, second.files());
+        assertEquals(List.of(first.id(), second.id()), list());
+        assertEquals(Map.of("store/1.seg", "one", "store/MANIFEST", "first", "tokens", "token"), restored(first.id()));
+        assertEquals(
+                Map.of("store/1.seg", "one", "store/2.seg", "two", "store/MANIFEST", "second", "tokens", "token"),
+                restored(second.id()));
+    }
+
+    @Test
+    void otherContentUnderTheSameNameIsNotTakenForTheSame() throws IOException {
+        Node one = new Node("a", SERVER).write("1.seg", "one").write("2.seg", "both");
+        Node other = new Node("b", SERVER).write("1.seg", "two").write("2.seg", "both");
+        Upload.Result first = back(one);
+        Upload.Result second = back(other);
+        assertEquals(1, second.files());
+        assertEquals("one", restored(first.id()).get("store/1.seg"));
+        assertEquals("two", restored(second.id()).get("store/1.seg"));
+    }
+
+    @Test
+    void checkpointThatIsReplacedMeanwhileIsTakenAgain() throws IOException {
+        Node node = new Node("a", SERVER).write("1.seg", "one").write("MANIFEST", "first");
+        AtomicBoolean replaced = new AtomicBoolean();
+        try (Repository repository = repository()) {
+            Upload.Result result = Upload.run(repository, node, Duration.ZERO, (done, total) -> {
+                if (replaced.compareAndSet(false, true)) {
+                    try {
+                        node.write("MANIFEST", "second").write("2.seg", "two");
+                        Files.delete(node.data.resolve("checkpoint/1.seg"));
+                    } catch (IOException e) {
+                        throw new AssertionError(e);
+                    }
+                }
+            });
+            assertEquals(Map.of("store/2.seg", "two", "store/MANIFEST", "second"), restored(result.id()));
+        }
+    }
+
+    @Test
+    void damagedBackupIsNamedAndTheNextOneMakesItWholeAgain() throws IOException {
+        Node node = new Node("a", SERVER).write("1.seg", "one");
+        String first = back(node).id();
+        node.write("2.seg", "two");
+        String second = back(node).id();
+        Files.writeString(files("two").get(0), "owt");
+        try (Repository repository = repository()) {
+            Map<String, String> damages = Verification.run(repository, repository.list(), QUIET);
+            assertEquals(Set.of(second), damages.keySet());
+            assertTrue(damages.get(second).contains("store/2.seg"), damages.toString());
+        }
+        BackupException refusal = assertThrows(BackupException.class, () -> restored(second));
+        assertEquals(Reason.DAMAGED, refusal.reason());
+        back(node);
+        try (Repository repository = repository()) {
+            assertEquals(Map.of(), Verification.run(repository, repository.list(), QUIET));
+        }
+        assertEquals("two", restored(second).get("store/2.seg"));
+        assertEquals("one", restored(first).get("store/1.seg"));
+    }
+
+    /** The disk or the connection may have been at fault, and there may be no other backup. */
+    @Test
+    void whatWasOnceFoundDamagedIsLookedAtAgain() throws IOException {
+        Node node = new Node("a", SERVER).write("1.seg", "one");
+        String id = back(node).id();
+        Path file = files("one").get(0);
+        Files.writeString(file, "eno");
+        assertThrows(BackupException.class, () -> restored(id));
+        Files.writeString(file, "one");
+        try (Repository repository = repository()) {
+            assertEquals(Map.of(), Verification.run(repository, List.of(id), QUIET));
+        }
+        assertEquals(Map.of("store/1.seg", "one"), restored(id));
+    }
+
+    @Test
+    void deletedBackupsTakeTheirFilesAlongADayLaterAndNoOthers() throws IOException {
+        Node node = new Node("a", SERVER).write("1.seg", "one").write("2.seg", "two");
+        String first = back(node).id();
+        Files.delete(node.data.resolve("checkpoint/1.seg"));
+        String second = back(node).id();
+        try (Repository repository = repository()) {
+            repository.delete(first);
+        }
+        sweep();
+        assertEquals(List.of(second), list());
+        assertEquals(1, files("one").size());
+        age(Duration.ofHours(25));
+        sweep();
+        assertEquals(0, files("one").size());
+        assertEquals(Map.of("store/2.seg", "two"), restored(second));
+        assertEquals(List.of(second), list());
+    }
+
+    @Test
+    void backupsExpireButNotTheNewestOfAServer() throws IOException {
+        Node node = new Node("a", SERVER).write("1.seg", "one");
+        Node other = new Node("b", "ffffffff").write("1.seg", "other");
+        String old = back(node, Duration.ofDays(2)).id();
+        String alone = back(other, Duration.ofDays(2)).id();
+        age(Duration.ofDays(3));
+        String next = back(node, Duration.ofDays(2)).id();
+        sweep();
+        assertFalse(list().contains(old));
+        assertEquals(Set.of(alone, next), Set.copyOf(list()));
+        age(Duration.ofDays(9));
+        sweep();
+        assertEquals("other", restored(alone).get("store/1.seg"));
+        assertEquals("one", restored(next).get("store/1.seg"));
+    }
+
+    /** Of a target that takes nothing any more, for the backup that did not fit is not the last one. */
+    @Test
+    void aFullTargetLosesWhatHasBeenOverForADayButNotTheNewestGoodBackup() throws IOException {
+        Duration hour = Duration.ofHours(1);
+        Node node = new Node("a", SERVER).write("1.seg", "one");
+        String old = back(node, hour).id();
+        String good = back(node.write("1.seg", "two"), hour).id();
+        String damaged = back(node.write("1.seg", "three"), hour).id();
+        Files.delete(files("three").get(0));
+        age(Duration.ofDays(3));
+        fill();
+        backToFullTarget();
+        assertEquals(List.of(good, damaged), list());
+        assertEquals(List.of(), files("one"), "the space of " + old);
+        assertEquals(Map.of("store/1.seg", "two"), restored(good));
+    }
+
+    /** Makes a backup that has no space, so that old ones go. */
+    void backToFullTarget() {
+        try (Repository repository = Repository.open(address(), false)) {
+            BackupException full = new BackupException(Reason.FULL, "no space left");
+            assertThrows(
+                    BackupException.class,
+                    () -> repository.makeRoomFor(
+                            () -> {
+                                throw full;
+                            },
+                            e -> {
+                                throw e;
+                            }));
+        }
+    }
+
+    /** Has the target take nothing from now on, where a test can do that. */
+    void fill() {}
+
+    @Test
+    void whatABackupUsesStaysWhileOthersDelete() throws IOException {
+        Node node = new Node("a", SERVER).write("1.seg", "one");
+        String first = back(node).id();
+        age(Duration.ofDays(9));
+        node.write("2.seg", "two");
+        AtomicBoolean deleted = new AtomicBoolean();
+        try (Repository repository = repository()) {
+            Upload.Result second = Upload.run(repository, node, Duration.ZERO, (done, total) -> {
+                if (deleted.compareAndSet(false, true)) {
+                    repository.delete(first);
+                    repository.sweep();
+                }
+            });
+            sweep();
+            assertEquals(List.of(second.id()), list());
+            assertEquals(1, second.files(), "the other one was there all the time");
+            assertEquals(Map.of("store/1.seg", "one", "store/2.seg", "two"), restored(second.id()));
+        }
+    }
+
+    @Test
+    void longBackupSaysWhatItNeeds() throws IOException {
+        Node node = new Node("a", SERVER).write("1.seg", "one");
+        Upload.Result first = back(node);
+        try (Repository repository = repository()) {
+            repository.announce("run", first.backup());
+            repository.delete(first.id());
+        }
+        age(Duration.ofHours(25));
+        try (Repository repository = repository()) {
+            repository.announce("run", first.backup());
+        }
+        sweep();
+        assertEquals(1, files("one").size());
+        age(Duration.ofHours(25));
+        sweep();
+        assertEquals(0, files("one").size());
+    }
+
+    @Test
+    void whatALongBackupHasStoredIsThereWhenItWasBrokenOff() throws IOException {
+        Node node = new Node("a", SERVER).write("1.seg", "one").write("2.seg", "two");
+        Upload.Result first = back(node);
+        try (Stream<Path> all = Files.walk(root())) {
+            for (Path file :
+                    all.filter(file -> file.toString().contains(first.id())).toList()) {
+                Files.delete(file);
+            }
+        }
+        assertEquals(List.of(), list());
+        age(Duration.ofHours(9));
+        try (Repository repository = repository()) {
+            repository.announce("run", first.backup());
+        }
+        assertEquals(0, back(node).files());
+    }
+
+    @Test
+    void targetWithOtherFilesIsLeftAlone() throws IOException {
+        Files.createDirectories(root());
+        Files.writeString(root().resolve("prefix%2Fphoto"), "");
+        BackupException refusal = assertThrows(BackupException.class, this::repository);
+        assertEquals(Reason.FOREIGN, refusal.reason());
+    }
+
+    @Test
+    void longFilesArriveWhole() throws IOException {
+        byte[] content = new byte[S3Target.PART * 2 + 17];
+        new Random(1).nextBytes(content);
+        Node node = new Node("a", SERVER).write("1.seg", content);
+        String id = back(node).id();
+        try (Repository repository = repository()) {
+            assertEquals(Map.of(), Verification.run(repository, List.of(id), QUIET));
+            Path data = directory.resolve("restored");
+            Restoration.run(repository, repository.read(id), data, QUIET);
+            assertArrayEquals(content, Files.readAllBytes(data.resolve("store/1.seg")));
+        }
+    }
+
+    @Test
+    void restoreGoesOnWhereItWasEndedAndNoServerStartsMeanwhile() throws IOException {
+        Node node = new Node("a", SERVER).write("1.seg", "one").write("2.seg", "two");
+        String id = back(node).id();
+        Path data = directory.resolve("new");
+        Path lost = files("two").get(0);
+        byte[] content = Files.readAllBytes(lost);
+        Files.delete(lost);
+        try (Repository repository = repository()) {
+            Backup backup = repository.read(id);
+            assertThrows(BackupException.class, () -> Restoration.run(repository, backup, data, QUIET));
+            assertTrue(Restoration.isIncomplete(data));
+            Files.write(lost, content);
+            // Of a power cut, and of another backup that somebody began to restore.
+            Files.writeString(data.resolve("restoring/store/1.seg"), "eno");
+            Files.writeString(data.resolve("restoring/store/3.seg"), "three");
+            Restoration.run(repository, backup, data, QUIET);
+            assertFalse(Restoration.isIncomplete(data));
+            assertFalse(Files.exists(data.resolve("restoring")));
+            assertEquals("one", Files.readString(data.resolve("store/1.seg")));
+            assertEquals("two", Files.readString(data.resolve("store/2.seg")));
+            assertFalse(Files.exists(data.resolve("store/3.seg")));
+            assertThrows(BackupException.class, () -> Restoration.run(repository, backup, data, QUIET));
+        }
+    }
+
+    @Test
+    void timeOfABackupIsInItsName() throws IOException {
+        Upload.Result result = back(new Node("a", SERVER).write("1.seg", "one"));
+        Instant time = result.backup().time();
+        assertEquals(time.toEpochMilli(), Backup.time(result.id()).toEpochMilli());
+        assertEquals(SERVER, Backup.server(result.id()));
+    }
+}

@@ -1,0 +1,410 @@
+package io.stave.server.backup;
+
+import static java.nio.file.StandardOpenOption.CREATE;
+import static java.nio.file.StandardOpenOption.WRITE;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assumptions.abort;
+
+import io.stave.ClassPaths;
+import io.stave.Durability;
+import io.stave.engine.io.PowerCut;
+import io.stave.server.backup.BackupException.Reason;
+import io.stave.server.replica.local.LocalStore;
+import io.stave.server.service.Key;
+import io.stave.server.service.KeyValueService.Consistency;
+import io.stave.server.service.Namespace;
+import io.stave.server.service.Value;
+import java.io.IOException;
+import java.io.InputStream;
+import java.nio.channels.FileChannel;
+import java.nio.channels.FileLock;
+import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
+import java.nio.file.Path;
+import java.nio.file.attribute.PosixFilePermissions;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.UUID;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.zip.ZipEntry;
+import java.util.zip.ZipInputStream;
+import org.junit.jupiter.api.Test;
+
+/** Backups in a directory, and the form that all targets have. */
+class DirectoryBackupTest extends BackupContract {
+
+    /** As the first release has written it. Every later one has to read it. */
+    private static final Path RELEASED = Path.of("src/test/resources/io/stave/server/backup/format-1");
+
+    private static final Path SHARDS = Path.of("src/test/resources/io/stave/server/backup/format-1-shards.zip");
+    private static final int KEYS = 8;
+
+    @Override
+    Path root() {
+        return directory.resolve("target");
+    }
+
+    @Override
+    String address() {
+        return root().toString();
+    }
+
+    @Test
+    void backupsOfTheFirstReleaseCanBeRestored() throws IOException {
+        try (Repository repository = Repository.open(RELEASED.toString(), false)) {
+            String id = repository.find(null);
+            assertEquals(List.of("20270101T120000500Z-0123abcd-ba4db721d8046e03"), repository.list());
+            assertEquals(Map.of(), Verification.run(repository, List.of(id), QUIET));
+            Path data = directory.resolve("data");
+            Restoration.run(repository, repository.read(id), data, QUIET);
+            assertEquals("one", Files.readString(data.resolve("store/1.seg")));
+            assertEquals("token", Files.readString(data.resolve("tokens")));
+        }
+    }
+
+    /** Each shard still had the keys of the other one too, with values that were old by then. */
+    @Test
+    void shardsOfTheFirstReleaseBecomeOneStore() throws IOException {
+        try (InputStream archive = Files.newInputStream(SHARDS);
+                ZipInputStream files = new ZipInputStream(archive)) {
+            for (ZipEntry file = files.getNextEntry(); file != null; file = files.getNextEntry()) {
+                Path path = root().resolve(file.getName());
+                Files.createDirectories(path.getParent());
+                Files.copy(files, path);
+            }
+        }
+        try (Repository repository = Repository.open(address(), false)) {
+            Backup backup = repository.read(repository.find(null));
+            // Somebody began with another backup, and has all shards of that.
+            List<String> united = new ArrayList<>(List.of("another"));
+            backup.shards().forEach(shard -> united.add(shard.directory()));
+            Files.write(
+                    Files.createDirectories(directory.resolve("data/restoring")).resolve("united"), united);
+            Restoration.run(repository, backup, directory.resolve("data"), QUIET);
+        }
+        try (LocalStore server = LocalStore.open(directory.resolve("data/store"), Durability.OS, Map.of())) {
+            assertEquals(
+                    KEYS, server.count(Namespace.DEFAULT, Consistency.QUORUM).join());
+            for (int i = 0; i < KEYS; i++) {
+                Key key = Key.of(Namespace.DEFAULT, ("key" + i).getBytes());
+                Value value = server.get(key, Consistency.QUORUM).join();
+                assertEquals("value" + i, new String(value.bytes()));
+            }
+        }
+    }
+
+    @Test
+    void backupsOfANewerReleaseAreRefused() throws IOException {
+        Files.createDirectories(root());
+        Files.writeString(root().resolve("stave-backups"), "Backups of Stave, format 2\n");
+        assertEquals(
+                Reason.FOREIGN,
+                assertThrows(BackupException.class, this::repository).reason());
+        assertEquals(
+                Reason.FOREIGN,
+                assertThrows(BackupException.class, () -> Backup.read("{\"format\":2}".getBytes()))
+                        .reason());
+    }
+
+    @Test
+    void whoIsKilledWhileBeginningATargetDoesNotSpoilIt() throws IOException {
+        Files.createDirectories(root());
+        Files.createFile(root().resolve("stave-backups-" + UUID.randomUUID() + ".tmp"));
+        Files.createFile(root().resolve(UUID.randomUUID() + ".tmp"));
+        assertEquals(List.of(), list());
+    }
+
+    /** A directory in its place cannot be read either, as a file on a bad place of the disk. */
+    @Test
+    void aFileThatCannotBeReadDamagesTheBackupsThatNeedItAndNoOthers() throws IOException {
+        Node node = new Node("a", "0123abcd").write("1.seg", "one");
+        String good = back(node).id();
+        String bad = back(node.write("2.seg", "two")).id();
+        Path file = files("two").get(0);
+        Files.delete(file);
+        Files.createSymbolicLink(file, directory);
+        try (Repository repository = repository()) {
+            Map<String, String> damages = Verification.run(repository, List.of(good, bad), QUIET);
+            assertEquals(Set.of(bad), damages.keySet());
+        }
+        assertEquals(Map.of("store/1.seg", "one"), restored(good));
+    }
+
+    @Test
+    void whatRootRestoresBelongsToTheUserOfTheServer() throws IOException {
+        Path data = Files.createDirectories(directory.resolve("new"));
+        try {
+            Files.setOwner(
+                    data, data.getFileSystem().getUserPrincipalLookupService().lookupPrincipalByName("nobody"));
+        } catch (IOException e) {
+            abort("only root may do that: " + e);
+        }
+        String id = back(new Node("a", "0123abcd").write("1.seg", "one")).id();
+        try (Repository repository = repository()) {
+            Restoration.run(repository, repository.read(id), data, QUIET);
+        }
+        assertEquals("nobody", Files.getOwner(data.resolve("store/1.seg")).getName());
+        assertEquals("nobody", Files.getOwner(data.resolve("store")).getName());
+    }
+
+    /** With the usual umask every user of the machine could read them. */
+    @Test
+    void nobodyButTheOwnerMayLookIntoBackupsAndWhatIsRestored() throws IOException {
+        Node node = new Node("a", "0123abcd").write("1.seg", "one");
+        Files.writeString(node.take().data().resolve("tokens"), "token");
+        String id = back(node).id();
+        Path data = directory.resolve("new");
+        Path open = Files.createDirectory(directory.resolve("open"));
+        Files.setPosixFilePermissions(open, PosixFilePermissions.fromString("rwxr-xr-x"));
+        try (Repository repository = repository()) {
+            Restoration.run(repository, repository.read(id), data, QUIET);
+            Restoration.run(repository, repository.read(id), open, QUIET);
+        }
+        assertEquals("rw-------", rights(open.resolve("tokens")));
+        assertEquals("rwx------", rights(open.resolve("store")));
+        for (Path made : List.of(root(), root().resolve("files"), data, data.resolve("store"))) {
+            assertEquals("rwx------", rights(made), made.toString());
+        }
+    }
+
+    @Test
+    void whatSomebodyHasSetForADirectoryHoldsInIt() throws IOException {
+        Path everybody = Files.createDirectory(directory.resolve("everybody"));
+        Files.setPosixFilePermissions(everybody, PosixFilePermissions.fromString("rwxr-xr-x"));
+        assertEquals("rwx------", rights(PrivateDirectory.create(everybody.resolve("a/b"))));
+        assertEquals("rwxr-xr-x", rights(PrivateDirectory.create(everybody)));
+        Path group = Files.createDirectory(directory.resolve("group"));
+        Files.setPosixFilePermissions(group, PosixFilePermissions.fromString("rwxr-x---"));
+        assertEquals("rwxr-x---", rights(PrivateDirectory.create(group.resolve("a/b"))));
+    }
+
+    private static String rights(Path path) throws IOException {
+        return PosixFilePermissions.toString(Files.getPosixFilePermissions(path));
+    }
+
+    /** Else a backup could write anywhere on the machine where it is restored. */
+    @Test
+    void filesOutsideOfTheServersDirectoryAreRefused() {
+        for (String path : List.of("../x", "/x", "store/../../x", "")) {
+            String document = "{\"format\":1,\"files\":[{\"path\":\"" + path + "\"}]}";
+            assertThrows(BackupException.class, () -> Backup.read(document.getBytes()), path);
+        }
+    }
+
+    /** Whatever it has lost may be needed. */
+    @Test
+    void aDamagedListIsNamedAndKeepsAllFiles() throws IOException {
+        Node node = new Node("a", "0123abcd").write("1.seg", "one");
+        String bad = back(node).id();
+        String good = back(new Node("b", "ffffffff").write("1.seg", "two")).id();
+        Path list = root().resolve("backups/" + bad + ".json");
+        String whole = Files.readString(list);
+        Files.writeString(list, whole.replace(Checksums.of("one".getBytes()), Checksums.of("two".getBytes())));
+        age(Duration.ofDays(2));
+        sweep();
+        try (Repository repository = repository()) {
+            Set<String> damaged =
+                    Verification.run(repository, List.of(bad, good), QUIET).keySet();
+            assertEquals(Set.of(bad), damaged);
+        }
+        assertThrows(BackupException.class, () -> restored(bad));
+        Files.writeString(list, whole);
+        assertEquals(Map.of("store/1.seg", "one"), restored(bad));
+    }
+
+    @Test
+    void aBackupThatLacksAFileIsNamed() throws IOException {
+        String id = back(new Node("a", "0123abcd").write("1.seg", "one")).id();
+        Files.delete(files("one").get(0));
+        try (Repository repository = repository()) {
+            assertEquals(
+                    Set.of(id), Verification.run(repository, List.of(id), QUIET).keySet());
+        }
+    }
+
+    @Test
+    void whatSomebodyDeletesDuringABackupIsStoredAgain() throws IOException {
+        Node node = new Node("a", "0123abcd").write("1.seg", "one");
+        back(node);
+        AtomicBoolean deleted = new AtomicBoolean();
+        try (Repository repository = repository()) {
+            Upload.Result next = Upload.run(repository, node, Duration.ZERO, (done, total) -> {
+                if (deleted.compareAndSet(false, true)) {
+                    delete("one");
+                }
+            });
+            assertEquals(Map.of("store/1.seg", "one"), restored(next.id()));
+        }
+    }
+
+    @Test
+    void aFileThatWasCutOffIsStoredAgain() throws IOException {
+        Node node = new Node("a", "0123abcd").write("1.seg", "one");
+        back(node);
+        Files.write(files("one").get(0), new byte[1]);
+        String next = back(node).id();
+        assertEquals(Map.of("store/1.seg", "one"), restored(next));
+    }
+
+    private void delete(String content) {
+        try {
+            Files.delete(files(content).get(0));
+        } catch (IOException e) {
+            throw new AssertionError(e);
+        }
+    }
+
+    /** The next sweep of anybody may take them. */
+    @Test
+    void filesThatOnlyDeletedBackupsNeedAreStoredAgain() throws IOException {
+        Node node = new Node("a", "0123abcd").write("1.seg", "one");
+        String first = back(node).id();
+        try (Repository repository = repository()) {
+            repository.delete(first);
+        }
+        age(Duration.ofHours(9));
+        assertEquals(1, back(node).files());
+    }
+
+    /** Likewise. */
+    @Test
+    void filesThatOnlyBackupsNeedWhoseTimeIsOverAreStoredAgain() throws IOException {
+        Node node = new Node("a", "0123abcd").write("1.seg", "one");
+        back(node, Duration.ofHours(1));
+        back(new Node("b", "0123abcd").write("1.seg", "two"), Duration.ofHours(1));
+        age(Duration.ofHours(9));
+        assertEquals(1, back(node).files());
+    }
+
+    @Test
+    void whatSomebodyKeepsForGoodStays() throws IOException {
+        Node node = new Node("a", "0123abcd").write("1.seg", "one");
+        String kept = back(node).id();
+        String next = back(node.write("1.seg", "two")).id();
+        age(Duration.ofDays(900));
+        sweep();
+        assertEquals(List.of(kept, next), list());
+    }
+
+    @Test
+    void theNewestBackupThatIsNotDeletedStaysThoughItsTimeIsOver() throws IOException {
+        Node node = new Node("a", "0123abcd").write("1.seg", "one");
+        String old = back(node, Duration.ofHours(1)).id();
+        String newest = back(node.write("1.seg", "two"), Duration.ofHours(1)).id();
+        age(Duration.ofDays(3));
+        try (Repository repository = repository()) {
+            repository.delete(newest);
+        }
+        sweep();
+        assertEquals(List.of(old), list());
+    }
+
+    /** Somebody may be making another one that relies on the files of the one that was the newest. */
+    @Test
+    void aFullTargetKeepsTheFilesOfABackupThatWasReplacedJustNow() throws IOException {
+        Node node = new Node("a", "0123abcd").write("1.seg", "one");
+        back(node, Duration.ofHours(1));
+        age(Duration.ofDays(3));
+        back(node.write("1.seg", "two"), Duration.ofHours(1));
+        backToFullTarget();
+        assertEquals(1, files("one").size());
+    }
+
+    @Test
+    void aLongFileThatHasChangedIsNotStoredForTheOneThatWasThere() throws IOException {
+        Path file = Files.write(directory.resolve("1.seg"), new byte[2 << 20]);
+        StoredFile before = StoredFile.of("store/1.seg", file);
+        Files.write(file, new byte[1 << 21 | 1]);
+        try (Repository repository = repository()) {
+            Backup backup = new Backup(Instant.now(), "0123abcd", "a", "", 1, Duration.ZERO, List.of());
+            assertThrows(NoSuchFileException.class, () -> new Transfer(repository)
+                    .store(backup, Map.of(before, file), QUIET));
+            assertEquals(Map.of(), repository.files());
+        }
+    }
+
+    @Test
+    void aRestoreReplacesNeitherANodeNorTokens() throws IOException {
+        Node server = new Node("a", "0123abcd").write("1.seg", "one");
+        Files.writeString(server.take().data().resolve("tokens"), "old");
+        String id = back(server).id();
+        Path node = directory.resolve("node");
+        Files.createDirectories(node.resolve("cluster"));
+        Path known = Files.createDirectory(directory.resolve("known"));
+        Files.writeString(known.resolve("tokens"), "new");
+        try (Repository repository = repository()) {
+            Backup backup = repository.read(id);
+            assertThrows(BackupException.class, () -> Restoration.run(repository, backup, node, QUIET));
+            Restoration.run(repository, backup, known, QUIET);
+        }
+        assertEquals("new", Files.readString(known.resolve("tokens")));
+        assertEquals("one", Files.readString(known.resolve("store/1.seg")));
+    }
+
+    /** Holds a lock until its input ends. */
+    static final class Holder {
+        private Holder() {}
+
+        public static void main(String[] arguments) throws IOException {
+            try (FileChannel file = FileChannel.open(Path.of(arguments[0]), CREATE, WRITE);
+                    FileLock held = file.lock()) {
+                System.out.println(held.isValid());
+                int unused = System.in.read();
+            }
+        }
+    }
+
+    /** Each would delete what the other one has brought. */
+    @Test
+    void ofTwoProcessesOneRestoresIntoADirectory() throws Exception {
+        String id = back(new Node("a", "0123abcd").write("1.seg", "one")).id();
+        Path data = directory.resolve("new");
+        Path lock = Files.createDirectories(data.resolve("restoring")).resolve("lock");
+        Path java = Path.of(System.getProperty("java.home"), "bin", "java");
+        String classPath = ClassPaths.of(Holder.class);
+        Process other =
+                new ProcessBuilder(java.toString(), "-cp", classPath, Holder.class.getName(), lock.toString()).start();
+        try (Repository repository = repository()) {
+            assertEquals("true", other.inputReader().readLine());
+            Backup backup = repository.read(id);
+            BackupException refusal =
+                    assertThrows(BackupException.class, () -> Restoration.run(repository, backup, data, QUIET));
+            assertEquals(Reason.FOREIGN, refusal.reason());
+        } finally {
+            int unused = other.destroyForcibly().waitFor();
+        }
+    }
+
+    /** Else a machine that loses power has a backup in its list, or a server, whose files are empty. */
+    @Test
+    void whatIsStoredOrRestoredIsForcedBeforeItGetsItsName() throws IOException {
+        Node node = new Node("a", "0123abcd").write("1.seg", "one");
+        Files.writeString(node.take().data().resolve("tokens"), "token");
+        String id = back(node).id();
+        PowerCut disk = new PowerCut();
+        Target target = new DirectoryTarget(disk.at(Files.createDirectory(directory.resolve("fresh"))));
+        target.put("backups/list", new byte[1]);
+        target.put("files/file", node.take().directory().resolve("1.seg"));
+        assertEquals(Set.of(), disk.unforced());
+        Path data = Files.createDirectory(directory.resolve("new"));
+        try (Repository repository = repository()) {
+            Restoration.run(repository, repository.read(id), disk.at(data), QUIET);
+        }
+        assertEquals(Set.of(), disk.unforced());
+        assertEquals(Set.of(), disk.lost());
+    }
+
+    @Test
+    void whatIsNotThereIsSaid() {
+        BackupException refusal = assertThrows(BackupException.class, () -> Repository.open(address(), false));
+        assertEquals(Reason.ABSENT, refusal.reason());
+        for (String address : List.of("", "ftp://x/y", "s3://", "s3://user@bucket/x", "s3://bucket?colour=red")) {
+            assertThrows(BackupException.class, () -> Repository.open(address, false), address);
+        }
+    }
+}

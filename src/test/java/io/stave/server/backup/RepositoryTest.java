@@ -1,0 +1,86 @@
+package io.stave.server.backup;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.stave.server.backup.Target.Item;
+import java.io.IOException;
+import java.io.OutputStream;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.attribute.FileTime;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** What a target keeps and what it calls good, without a server that has a backup made. */
+class RepositoryTest {
+
+    private static final byte[] CONTENT = "one".getBytes(StandardCharsets.US_ASCII);
+    private static final String SUM = Checksums.of(CONTENT);
+
+    @TempDir
+    private Path directory;
+
+    private Repository repository;
+
+    @BeforeEach
+    void store() {
+        repository = Repository.open(directory.toString(), true);
+        repository.store(SUM, "run", CONTENT);
+    }
+
+    @AfterEach
+    void close() {
+        repository.close();
+    }
+
+    private Path file() {
+        return directory.resolve("files/" + SUM + "-run");
+    }
+
+    private void sweepADayLater() throws IOException {
+        Files.setLastModifiedTime(file(), FileTime.from(Instant.now().minus(Duration.ofHours(25))));
+        repository.sweep();
+    }
+
+    private boolean isGood() {
+        Item file = repository.files().get(SUM).get(0);
+        return repository.copy(file, OutputStream::nullOutputStream);
+    }
+
+    @Test
+    void aFileIsGoodIfItHasTheBytesThatWereStored() throws IOException {
+        assertTrue(isGood());
+        Files.writeString(file(), "eno");
+        assertFalse(isGood());
+    }
+
+    /** One that was cut off by a crash may have any bytes, and goes a day later. */
+    @Test
+    void aFileCountsWhenAllOfItIsOnTheDisk() throws IOException {
+        Files.move(file(), directory.resolve("files/" + SUM + "-run-1.tmp"));
+        assertEquals(Map.of(), repository.files());
+    }
+
+    @Test
+    void filesGoADayAfterTheyWereStoredUnlessABackupNeedsThem() throws IOException {
+        repository.sweep();
+        assertTrue(Files.exists(file()), "a backup that is being made may need it");
+        StoredFile needed = new StoredFile("store/1.seg", CONTENT.length, SUM, "");
+        String id = repository.add(new Backup(Instant.now(), "0123abcd", "a", "", 1, Duration.ZERO, List.of(needed)));
+        sweepADayLater();
+        assertEquals(Set.of(SUM), repository.files().keySet());
+        Files.delete(directory.resolve("backups/" + id + ".json"));
+        sweepADayLater();
+        assertFalse(Files.exists(file()));
+    }
+}

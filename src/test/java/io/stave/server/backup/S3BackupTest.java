@@ -1,0 +1,277 @@
+package io.stave.server.backup;
+
+import static java.nio.charset.StandardCharsets.UTF_16LE;
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertNull;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.stave.Proof;
+import io.stave.server.backup.BackupException.Reason;
+import java.io.IOException;
+import java.net.URI;
+import java.nio.charset.Charset;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicInteger;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+
+/** Backups in S3, from a server that now and then fails. */
+class S3BackupTest extends BackupContract {
+
+    private S3Server server;
+
+    @BeforeEach
+    void start() throws IOException {
+        S3Server.PROPERTIES.forEach(System::setProperty);
+        server = new S3Server(root(), 0);
+    }
+
+    @AfterEach
+    void stop() {
+        server.close();
+        S3Server.PROPERTIES.keySet().forEach(System::clearProperty);
+    }
+
+    @Override
+    Path root() {
+        return directory.resolve("bucket");
+    }
+
+    @Override
+    String address() {
+        return server.address();
+    }
+
+    @Override
+    void fill() {
+        server.fault = request -> request.startsWith("PUT") ? 507 : 0;
+    }
+
+    private Node node() throws IOException {
+        return new Node("a", "0123abcd").write("1.seg", "one").write("2.seg", "two");
+    }
+
+    private Reason failure() throws IOException {
+        Node node = node();
+        return assertThrows(BackupException.class, () -> back(node)).reason();
+    }
+
+    @Test
+    void serverThatFailsNowAndThenIsAskedAgain() throws IOException {
+        AtomicInteger requests = new AtomicInteger();
+        server.fault = request -> requests.incrementAndGet() % 5 == 0 ? requests.get() % 2 == 0 ? 500 : 503 : 0;
+        String id = back(node()).id();
+        assertEquals(Map.of("store/1.seg", "one", "store/2.seg", "two"), restored(id));
+        assertTrue(requests.get() > 10);
+    }
+
+    @Test
+    void whatIsWrongIsTold() throws IOException {
+        server.fault = request -> 503;
+        assertEquals(Reason.UNREACHABLE, failure());
+        server.fault = request -> request.startsWith("PUT") ? 507 : 0;
+        assertEquals(Reason.FULL, failure());
+        server.fault = request -> request.startsWith("PUT") ? 403 : 0;
+        assertEquals(Reason.REFUSED, failure());
+        server.fault = request -> 0;
+        System.setProperty("aws.secretAccessKey", "wrong");
+        assertEquals(Reason.REFUSED, failure());
+        System.clearProperty("aws.secretAccessKey");
+        System.clearProperty("aws.accessKeyId");
+        assertEquals(Reason.REFUSED, failure());
+        S3Server.PROPERTIES.forEach(System::setProperty);
+        String absent = address().replace("bucket", "other");
+        assertEquals(
+                Reason.ABSENT,
+                assertThrows(BackupException.class, () -> Repository.open(absent, true))
+                        .reason());
+        server.close();
+        assertEquals(Reason.UNREACHABLE, failure());
+    }
+
+    @Test
+    void aWrongClockIsNotTakenForWrongCredentials() {
+        server.fault = request -> 401;
+        String refusal = assertThrows(BackupException.class, this::list).getMessage();
+        assertTrue(refusal.contains("clock") && !refusal.contains("credentials"), refusal);
+    }
+
+    @Test
+    void backupThatEndsBeforeItsListDoesNotExistAndTheNextOneGoesOnFromThere() throws IOException {
+        server.fault = request -> request.startsWith("PUT prefix/backups/") ? 403 : 0;
+        Node node = node();
+        assertThrows(BackupException.class, () -> back(node));
+        server.fault = request -> 0;
+        assertEquals(List.of(), list());
+        Upload.Result next = back(node);
+        assertEquals(0, next.files());
+        assertEquals("two", restored(next.id()).get("store/2.seg"));
+    }
+
+    /** For the target a process that was killed is one that sends no more. */
+    @Test
+    @Tag("long")
+    void whereverABackupEndsAllThatAreListedCanBeRestored() throws IOException {
+        Node node = node();
+        String first = back(node).id();
+        boolean whole = false;
+        for (int last = 1; !whole; last += Proof.of(6, 1, 1)) {
+            Files.writeString(
+                    node.write("last.seg", "last " + last).take().data().resolve("tokens"), "token " + last);
+            age(Duration.ofHours(25));
+            AtomicInteger left = new AtomicInteger(last);
+            server.fault = request -> left.getAndDecrement() > 0 ? 0 : 403;
+            try (Repository repository = repository()) {
+                Upload.Result next = Upload.run(repository, node, Duration.ofHours(1), QUIET);
+                repository.sweep();
+                whole = true;
+                assertEquals("last " + last, restored(next.id()).get("store/last.seg"));
+            } catch (BackupException e) {
+                assertEquals(Reason.REFUSED, e.reason());
+            }
+            server.fault = request -> 0;
+            try (Repository repository = repository()) {
+                assertTrue(repository.list().contains(first));
+                assertEquals(Map.of(), Verification.run(repository, repository.list(), QUIET));
+                repository.sweep(); // else there would be more and more to list
+            }
+        }
+    }
+
+    @Test
+    void addressSaysWhereTheBucketIs() {
+        S3Address amazon = S3Address.parse("s3://my.bucket/a/b/");
+        assertEquals("a/b/", amazon.prefix());
+        assertNull(amazon.endpoint());
+        assertFalse(amazon.pathStyle());
+        S3Address minio = S3Address.parse("s3://b?endpoint=https%3A%2F%2Fminio:9000&region=eu");
+        assertEquals("", minio.prefix());
+        assertEquals(URI.create("https://minio:9000"), minio.endpoint());
+        assertTrue(minio.pathStyle());
+        assertEquals("eu", minio.region());
+        assertFalse(
+                S3Address.parse("s3://b?endpoint=https://oss&path-style=false").pathStyle());
+    }
+
+    private void aws(String config, byte[] credentials) throws IOException {
+        System.clearProperty("aws.accessKeyId");
+        System.clearProperty("aws.secretAccessKey");
+        System.setProperty(
+                "aws.configFile",
+                Files.writeString(directory.resolve("config"), config).toString());
+        System.setProperty(
+                "aws.sharedCredentialsFile",
+                Files.write(directory.resolve("credentials"), credentials).toString());
+    }
+
+    /** Servers that are not Amazon's have the bucket in the path, wherever their address stands. */
+    @Test
+    void whatWorksWithTheCommandLineOfAwsWorksHere() throws IOException {
+        String endpoint = address().replaceFirst(".*endpoint=", "");
+        String credentials = "\ufeff[default]\r\naws_access_key_id = key\r\naws_secret_access_key = secret\r\n";
+        for (String config : List.of(
+                "[default]\nendpoint_url = " + endpoint,
+                "[default]\nservices = minio\n[services minio]\ns3 =\n  endpoint_url = " + endpoint)) {
+            for (Charset charset : List.of(UTF_8, UTF_16LE)) {
+                aws(config, credentials.getBytes(charset));
+                try (Repository repository = Repository.open("s3://bucket/prefix", true)) {
+                    assertEquals(List.of(), repository.list());
+                }
+            }
+        }
+        aws("[default]\nendpoint_url = https://oss\ns3 =\n  addressing_style = virtual", new byte[0]);
+        assertFalse(S3Address.parse("s3://b").pathStyle());
+        aws("[default]\nendpoint_url = https://oss/storage/s3", new byte[0]);
+        assertEquals(
+                URI.create("https://oss/storage/s3"), S3Address.parse("s3://b").endpoint());
+    }
+
+    @Test
+    void filesOfAwsThatSayNothingAreNamed() throws IOException {
+        aws("", "aws_access_key_id = key\n".getBytes(UTF_8));
+        BackupException refusal = assertThrows(BackupException.class, () -> Repository.open(address(), true));
+        assertEquals(Reason.REFUSED, refusal.reason());
+        assertTrue(refusal.getMessage().contains(directory.resolve("credentials") + " (Expected"));
+        aws("[profile work]\nregion = eu", "[work]\naws_access_key_id = key\n".getBytes(UTF_8));
+        assertTrue(assertThrows(BackupException.class, () -> Repository.open(address(), true))
+                .getMessage()
+                .endsWith("; ~/.aws has no profile 'default'"));
+    }
+
+    /** {@code IsTruncated} alone says whether there is more. */
+    @Test
+    void aListEndsWhereTheServerSaysSo() throws IOException {
+        Node node = node();
+        for (int i = 0; i < 12; i++) {
+            node.write(i + ".seg", "content " + i);
+        }
+        String id = back(node).id();
+        server.list = answer -> answer.contains("<IsTruncated>true")
+                ? answer
+                : answer.replace("</List", "<IsTruncated>false</IsTruncated><NextContinuationToken/></List");
+        assertEquals(12, restored(id).size());
+        for (String wrong :
+                List.of("", "<NextContinuationToken/>", "<NextContinuationToken>a</NextContinuationToken>")) {
+            server.list = answer -> answer.replaceAll("<NextC.*</NextC[^>]*>", wrong);
+            assertEquals(
+                    Reason.UNREACHABLE,
+                    assertThrows(BackupException.class, () -> restored(id), wrong)
+                            .reason());
+        }
+    }
+
+    /** The connection may be gone by then, and the second request finds nothing to do. */
+    @Test
+    void aFileWhosePartsWereJoinedWithoutAnAnswerIsThere() throws IOException {
+        Node node = node().write("1.seg", new byte[S3Target.PART + 1]);
+        AtomicInteger joins = new AtomicInteger();
+        server.joined = () -> joins.incrementAndGet() == 1 ? 503 : 0;
+        String id = back(node).id();
+        assertEquals(2, joins.get());
+        try (Repository repository = repository()) {
+            assertEquals(Map.of(), Verification.run(repository, List.of(id), QUIET));
+        }
+    }
+
+    @Test
+    void anAnswerThatIsCutShortIsAskedForAgain() throws IOException {
+        String id = back(node()).id();
+        for (int sent : new int[] {0, 20}) {
+            Set<String> cut = ConcurrentHashMap.newKeySet();
+            server.cut = request -> cut.add(request) ? sent : Integer.MAX_VALUE;
+            assertEquals(Map.of("store/1.seg", "one", "store/2.seg", "two"), restored(id));
+            cut.clear();
+            try (Repository repository = repository()) {
+                assertEquals(Map.of(), Verification.run(repository, List.of(id), QUIET));
+            }
+        }
+    }
+
+    /** Whoever takes it for a list of nothing finds no backup that needs the files, and deletes them. */
+    @Test
+    void aPageOfAProxyIsNoListOfNothing() throws IOException {
+        String id = back(node()).id();
+        age(Duration.ofDays(2));
+        for (int wrong = 0; wrong < 9; wrong++) {
+            AtomicInteger left = new AtomicInteger(wrong);
+            server.list = answer -> left.getAndDecrement() == 0 ? "<html><body>Log in</body></html>" : answer;
+            sweep();
+        }
+        assertEquals(Map.of("store/1.seg", "one", "store/2.seg", "two"), restored(id));
+        server.list = answer -> "<html><body>Log in</body></html>";
+        assertEquals(
+                Reason.UNREACHABLE,
+                assertThrows(BackupException.class, this::list).reason());
+    }
+}

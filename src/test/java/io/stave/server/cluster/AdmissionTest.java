@@ -1,0 +1,144 @@
+package io.stave.server.cluster;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertInstanceOf;
+import static org.junit.jupiter.api.Assertions.assertNotNull;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import com.alipay.sofa.jraft.util.Endpoint;
+import com.google.protobuf.Struct;
+import io.stave.server.cluster.control.Recovery;
+import io.stave.server.cluster.group.Forms;
+import io.stave.server.cluster.handoff.HandOffDelivery;
+import io.stave.server.cluster.members.Invitation;
+import io.stave.server.cluster.members.Members;
+import io.stave.server.cluster.members.Membership;
+import io.stave.server.cluster.node.NodeDirectory;
+import io.stave.server.cluster.node.NodeFile;
+import io.stave.server.cluster.wire.Control;
+import io.stave.server.cluster.wire.Fields;
+import io.stave.server.cluster.wire.Network;
+import io.stave.server.service.ServiceException;
+import java.nio.file.Path;
+import java.util.Base64;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** What a node of a running cluster tells somebody who has no certificate. */
+class AdmissionTest {
+
+    @TempDir
+    private static Path directory;
+
+    private static Invitation invitation;
+    private static ReplicatedStore node;
+
+    @BeforeAll
+    static void found() throws Exception {
+        Path data = directory.resolve("data"); // beside it, a node keeps a file too
+        invitation = Invitation.parse(Founding.found(data, "127.0.0.1:" + NetworkTest.freePort()));
+        node = ReplicatedStore.open(data, Map.of());
+    }
+
+    @AfterAll
+    static void close() {
+        node.close();
+    }
+
+    /** As somebody who has an invitation, and so can tell whom he speaks to. */
+    private static Struct ask(String what, Struct fields) throws Exception {
+        Endpoint member = invitation.member().getEndpoint();
+        try (Network stranger = new Network(null, invitation.forClient())) {
+            return new Control(stranger).ask(member, what, fields).get(1, TimeUnit.MINUTES);
+        }
+    }
+
+    private static Struct secret(byte[] secret) {
+        return Forms.addTo(Fields.of("secret", Base64.getEncoder().encodeToString(secret)));
+    }
+
+    private static ServiceException refusal(String what, Struct fields) {
+        ExecutionException failure = assertThrows(ExecutionException.class, () -> ask(what, fields));
+        return assertInstanceOf(ServiceException.class, failure.getCause());
+    }
+
+    @Test
+    void onlyWhoHasAGoodSecretGetsTheKeyOfTheCluster() throws Exception {
+        byte[] good = invitation.secret();
+        assertFalse(Fields.text(ask(Control.JOIN, secret(good)), "key").isEmpty());
+        byte[] wrong = good.clone();
+        wrong[wrong.length - 1]++;
+        for (Struct request : List.of(secret(wrong), secret(new byte[0]), Forms.addTo(Fields.of()))) {
+            String why = String.valueOf(refusal(Control.JOIN, request).getMessage());
+            assertTrue(why.contains("the secret is not of this cluster"), why);
+        }
+    }
+
+    /** Whoever believed it might switch a voter off. */
+    @Test
+    void aNodeThatJoinsDoesNotSayThatOthersHaveLeft() throws Exception {
+        String founder = "127.0.0.1:" + NetworkTest.freePort();
+        String secret = Founding.found(directory.resolve("founder"), founder);
+        Path joining = directory.resolve("joining");
+        try (ReplicatedStore unused = ReplicatedStore.open(directory.resolve("founder"), Map.of())) {
+            Founding.join(joining, secret, "127.0.0.1:" + NetworkTest.freePort());
+            try (ClusterClient client = new ClusterClient(joining)) {
+                TestNodes.until(() -> client.hasLeft("127.0.0.1:1"));
+                assertFalse(client.hasLeft(founder));
+            }
+        }
+        try (ReplicatedStore alone = ReplicatedStore.open(joining, Map.of());
+                ClusterClient client = new ClusterClient(joining)) {
+            assertEquals(1, alone.members().size(), "it knows of itself alone");
+            assertFalse(client.hasLeft(founder));
+        }
+    }
+
+    /** As one that was killed after the others had taken it in, and before it had noted that. */
+    @Test
+    void aNodeThatWasRemovedWhileItJoinedStaysOut() throws Exception {
+        Path first = directory.resolve("first");
+        Path second = directory.resolve("second");
+        String secret = Founding.found(first, "127.0.0.1:" + NetworkTest.freePort());
+        try (ReplicatedStore founder = ReplicatedStore.open(first, Map.of());
+                ClusterClient client = new ClusterClient(first)) {
+            Founding.join(second, secret, "127.0.0.1:" + NetworkTest.freePort());
+            NodeFile joining = NodeFile.read(NodeDirectory.of(second));
+            try (ReplicatedStore other = ReplicatedStore.open(second, Map.of())) {
+                TestNodes.until(() -> other.health().ready());
+                TestNodes.until(() -> isRemoved(client, TestNodes.address(other)));
+            }
+            joining.write(NodeDirectory.of(second));
+            try (ReplicatedStore other = ReplicatedStore.open(second, Map.of())) {
+                TestNodes.until(() ->
+                        other.health().ready() || other.health().problems().contains(NodeFile.State.REMOVED.reason()));
+                assertEquals(1, founder.member().members().size());
+            }
+        }
+    }
+
+    static boolean isRemoved(ClusterClient client, String node) {
+        try {
+            return client.hasLeft(node) || client.remove(node);
+        } catch (ServiceException e) {
+            return false; // The leader changes.
+        }
+    }
+
+    /** The connection ends: an answer that refuses would come from whoever carries these out. */
+    @Test
+    void whoHasNoCertificateCanAskForNothingElse() {
+        for (String request : List.of(Membership.REMOVE, Members.STATE, Recovery.RECOVER, HandOffDelivery.LIST)) {
+            assertNotNull(refusal(request, secret(invitation.secret())).getCause(), request);
+        }
+        assertEquals(1, node.members().size());
+    }
+}

@@ -1,0 +1,217 @@
+package io.stave.server.cluster;
+
+import static java.nio.charset.StandardCharsets.US_ASCII;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertInstanceOf;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.stave.ChangesLostException;
+import io.stave.Durability;
+import io.stave.server.replica.feed.Position;
+import io.stave.server.replica.local.LocalStore;
+import io.stave.server.service.ChangedKeys;
+import io.stave.server.service.ChangedKeys.ChangedKey;
+import io.stave.server.service.ChangedKeys.Query;
+import io.stave.server.service.Command;
+import io.stave.server.service.Command.Delete;
+import io.stave.server.service.Command.Put;
+import io.stave.server.service.KeyValueService.Consistency;
+import io.stave.server.service.Namespace;
+import io.stave.server.service.ServiceException;
+import io.stave.server.service.Transaction;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
+import java.util.stream.IntStream;
+import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Clients follow the changes of a cluster, whichever node they ask, and whatever becomes of its shards. */
+@Timeout(300)
+class ClusterChangesTest extends TestNodes {
+
+    /** As long as a test may take, for somebody waits all through a division. */
+    private static final int WAIT_MILLIS = 300_000;
+
+    private static final long PATIENCE_NANOS = 60_000_000_000L;
+
+    private CompletableFuture<ChangedKeys> ask(int node, String prefix, @Nullable String after, int wait) {
+        return nodes.get(node).changes(new Query(Namespace.DEFAULT, prefix.getBytes(US_ASCII), after, 3, wait));
+    }
+
+    /** All that has changed behind a cursor: the last version of each key, negative if it was deleted. */
+    private String follow(int node, String prefix, String after, Map<String, Long> into) {
+        String cursor = after;
+        ChangedKeys found;
+        do {
+            found = ask(node, prefix, cursor, 0).join();
+            cursor = found.cursor();
+            for (ChangedKey change : found.changes()) {
+                Long before = into.put(
+                        new String(change.key(), US_ASCII), change.deleted() ? -change.version() : change.version());
+                assertTrue(before == null || Math.abs(before) <= change.version());
+            }
+        } while (found.more());
+        return cursor;
+    }
+
+    private void until(int node, String prefix, String after, Map<String, Long> expected) {
+        Map<String, Long> found = new TreeMap<>();
+        String cursor = after;
+        long began = System.nanoTime();
+        while (!found.entrySet().containsAll(expected.entrySet()) && System.nanoTime() - began < PATIENCE_NANOS) {
+            cursor = follow(node, prefix, cursor, found);
+        }
+        found.keySet().retainAll(expected.keySet()); // the cursor may be a little older than asking for it
+        assertEquals(expected, found);
+    }
+
+    private long put(int node, String key) {
+        return resultOnce(nodes.get(node), new Put(key(key), new byte[1])).version();
+    }
+
+    private long delete(int node, String key) {
+        return resultOnce(nodes.get(node), new Delete(key(key))).version();
+    }
+
+    private void awaitForms() {
+        until(() -> {
+            try {
+                return IntStream.range(0, nodes.size())
+                        .allMatch(node -> ask(node, "", null, 0).join() != null);
+            } catch (CompletionException e) {
+                return false;
+            }
+        });
+    }
+
+    @Test
+    void cursorHoldsAtAnyNodeAfterRestartsAndDivisions() throws Exception {
+        grow(3);
+        awaitForms();
+        for (int i = 0; i < 20; i++) {
+            put(i % 3, "old" + i);
+        }
+        String first = ask(0, "", null, 0).join().cursor();
+        CompletableFuture<ChangedKeys> waiting = ask(1, "new", first, WAIT_MILLIS);
+        assertFalse(waiting.isDone());
+        Map<String, Long> expected = new TreeMap<>();
+        expected.put("new", put(2, "new"));
+        assertEquals("new", new String(waiting.join().changes().get(0).key(), US_ASCII));
+        Query values = new Query(Namespace.DEFAULT, "new".getBytes(US_ASCII), first, 3, 0).withValues(1 << 20);
+        assertEquals(
+                1, nodes.get(1).changes(values).join().changes().get(0).value().length());
+        for (int i = 0; i < 10; i++) {
+            expected.put("old" + i, -delete(i % 3, "old" + i));
+            expected.put("key" + i, put(i % 3, "key" + i));
+        }
+        until(2, "", first, expected);
+        restart(1);
+        until(1, "", first, expected);
+
+        String second = follow(0, "", first, new TreeMap<>());
+        waiting = ask(0, "later", second, WAIT_MILLIS);
+        divide(2);
+        for (int i = 0; i < 20; i++) {
+            expected.put("key" + i, put(i % 3, "key" + i));
+        }
+        for (int i = 10; i < 20; i++) {
+            expected.put("old" + i, -delete(i % 3, "old" + i));
+        }
+        for (int node = 0; node < 3; node++) {
+            until(node, "", first, expected);
+        }
+        put(1, "later0");
+        put(1, "later1");
+        // The other one may be there by now.
+        assertEquals("later0", new String(waiting.join().changes().get(0).key(), US_ASCII));
+        expected.keySet().removeIf(key -> !key.startsWith("key"));
+        restart(2);
+        until(2, "key", second, expected);
+    }
+
+    @Test
+    void pollHasEveryAcknowledgedWriteOrReportsItsLag() throws Exception {
+        beginAnew();
+        grow(3);
+        awaitForms();
+        String cursor = ask(0, "", null, 0).join().cursor();
+        int confirmed = 0;
+        for (int i = 0; confirmed < 30; i++) {
+            long version = put(i % 3, "polled" + i);
+            ChangedKeys page = ask((i + i / 3) % 3, "polled" + i, cursor, 0).join();
+            if (page.lagMillis() == 0 && !page.more()) {
+                assertEquals(
+                        List.of(version),
+                        page.changes().stream().map(ChangedKey::version).toList());
+                confirmed++;
+            }
+            cursor = page.cursor();
+        }
+
+        nodes.remove(2).close();
+        nodes.remove(1).close();
+        String last = cursor;
+        until(() -> ask(0, "", last, 0).join().lagMillis() > 0);
+        assertTrue(ask(0, "silent", last, 300).join().lagMillis() >= 300);
+        nodes.add(open(1));
+        until(() -> ask(0, "", last, 0).join().lagMillis() == 0);
+    }
+
+    @Test
+    void cursorOfAServerHoldsWhenItHasBecomeACluster(@TempDir Path temporary) throws Exception {
+        Path alone = Files.createDirectory(temporary.resolve("data")); // A node writes a note beside it.
+        String cursor;
+        try (LocalStore server = LocalStore.open(alone.resolve("store"), Durability.SYNC, Map.of())) {
+            write(server, new Put(key("before"), new byte[1]));
+            write(server, new Put(key("gone"), new byte[1]));
+            cursor = server.changes(new Query(Namespace.DEFAULT, new byte[0], null, 1, 0))
+                    .join()
+                    .cursor();
+            write(server, new Delete(key("gone")));
+            write(server, new Put(key("new"), new byte[1]));
+        }
+        String unused = Founding.found(alone, "127.0.0.1:" + NetworkTest.freePort());
+        try (ReplicatedStore cluster = ReplicatedStore.open(alone, Map.of())) {
+            List<String> found = new ArrayList<>();
+            until(() -> {
+                try {
+                    cluster.changes(new Query(Namespace.DEFAULT, new byte[0], cursor, 9, 0))
+                            .join()
+                            .changes()
+                            .forEach(change ->
+                                    found.add((change.deleted() ? "-" : "") + new String(change.key(), US_ASCII)));
+                    return true;
+                } catch (CompletionException e) {
+                    assertInstanceOf(ServiceException.class, e.getCause()); // not all have said yet what they know
+                    return false;
+                }
+            });
+            assertEquals(List.of("new", "-gone"), found);
+        }
+    }
+
+    private static void write(LocalStore server, Command command) {
+        assertTrue(server.execute(Transaction.of(command), Consistency.QUORUM)
+                .join()
+                .applied());
+    }
+
+    @Test
+    void cursorOfOtherDataIsRefused() {
+        awaitForms();
+        String cursor = Position.of(4711, 5).encode();
+        CompletionException refusal = assertThrows(
+                CompletionException.class, () -> ask(0, "", cursor, 0).join());
+        assertInstanceOf(ChangesLostException.class, refusal.getCause());
+    }
+}

@@ -1,0 +1,72 @@
+package io.stave.server.cluster;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import com.alipay.sofa.jraft.entity.PeerId;
+import io.stave.server.cluster.group.Comparison;
+import io.stave.server.cluster.group.Comparison.Result;
+import io.stave.server.replica.codec.TransactionForm;
+import io.stave.server.service.Command;
+import io.stave.server.service.Key;
+import io.stave.server.service.MemberState.Data;
+import io.stave.server.service.Namespace;
+import io.stave.server.service.Transaction;
+import java.nio.ByteBuffer;
+import java.util.Map;
+import org.junit.jupiter.api.Test;
+
+/** Whose data is wrong. */
+class ComparisonTest {
+
+    private static final PeerId A = new PeerId("a", 1);
+    private static final PeerId B = new PeerId("b", 1);
+    private static final PeerId C = new PeerId("c", 1);
+
+    private final Comparison comparison = new Comparison();
+
+    private boolean judge(Result a, Result b, Result c) {
+        return comparison.judge(Map.of(A, a, B, b, C, c), 1);
+    }
+
+    private static Result at(long index, String digest) {
+        return new Result(index, digest);
+    }
+
+    @Test
+    void whoDiffersFromAMajorityIsWrong() {
+        assertTrue(judge(at(7, "x"), at(7, "y"), at(7, "x")));
+        assertEquals(Data.EQUAL, comparison.verdict(A).data());
+        assertEquals(Data.DIFFERENT, comparison.verdict(B).data());
+        assertEquals(0, comparison.equalSince());
+    }
+
+    @Test
+    void nobodyIsJudgedByAnotherEntry() {
+        assertTrue(judge(at(7, "x"), at(7, "x"), at(7, "x")));
+        assertEquals(1, comparison.equalSince());
+        assertFalse(judge(at(9, "z"), at(7, "x"), at(7, "x")), "two have not answered yet");
+        assertTrue(judge(at(9, "z"), at(7, "x"), at(9, "z")));
+        assertEquals(Data.EQUAL, comparison.verdict(B).data(), "as it was at the entry before");
+        assertTrue(judge(at(9, "z"), at(9, ""), at(9, "z")), "one could not compute a digest");
+        assertEquals(Data.EQUAL, comparison.verdict(B).data());
+    }
+
+    @Test
+    void withoutAMajorityNobodyIsWrongAloneAndAllAreSuspect() {
+        assertFalse(judge(at(7, "x"), at(7, "y"), at(7, "z")));
+        assertEquals(Data.DIFFERENT, comparison.verdict(A).data());
+    }
+
+    @Test
+    void onlyTheRequestIsTakenForOne() {
+        byte[] request = TransactionForm.encode(Comparison.REQUEST);
+        TransactionForm.stamp(request, 123);
+        assertTrue(Comparison.isAskedFor(ByteBuffer.wrap(request)));
+        request[request.length - 5]++;
+        assertFalse(Comparison.isAskedFor(ByteBuffer.wrap(request)));
+        byte[] other = TransactionForm.encode(Transaction.of(new Command.Get(Key.of(Namespace.DEFAULT, new byte[1]))));
+        assertFalse(Comparison.isAskedFor(ByteBuffer.wrap(other)));
+    }
+}

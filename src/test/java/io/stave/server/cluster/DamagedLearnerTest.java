@@ -1,0 +1,31 @@
+package io.stave.server.cluster;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.stave.server.cluster.route.LocalShard;
+import io.stave.server.service.Command.Add;
+import java.io.IOException;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+
+/** A damaged replica that does not vote is never given a vote, so it has to make room for another one. */
+@Timeout(600)
+class DamagedLearnerTest extends TestNodes {
+
+    @Override
+    String region(int node) {
+        return node == 0 ? "us" : "eu";
+    }
+
+    @Test
+    void itStopsThoughNoVoterCouldBeSpared() throws IOException {
+        join();
+        until(() -> nodes.stream().allMatch(node -> node.member().learners().size() == 1));
+        LocalShard learner = nodes.get(1).shards().home();
+        learner.context().damaged("a flipped bit");
+        until(learner.supervisor()::isStopped);
+        assertTrue(learner.supervisor().problem().contains("a flipped bit"));
+        assertEquals(1, once(0, new Add(key("after"), 1)));
+    }
+}

@@ -1,0 +1,90 @@
+package io.stave.server.cluster;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import com.alipay.sofa.jraft.entity.PeerId;
+import com.alipay.sofa.jraft.rpc.RpcContext;
+import com.alipay.sofa.jraft.rpc.RpcProcessor;
+import com.alipay.sofa.jraft.rpc.RpcRequests.AppendEntriesRequest;
+import com.google.protobuf.Struct;
+import io.stave.server.cluster.group.Forms;
+import io.stave.server.cluster.members.Members;
+import io.stave.server.cluster.node.NodeDirectory;
+import io.stave.server.cluster.wire.Authority;
+import io.stave.server.cluster.wire.Control;
+import io.stave.server.cluster.wire.Fields;
+import io.stave.server.cluster.wire.Listener;
+import io.stave.server.cluster.wire.Network;
+import io.stave.server.service.Command.Add;
+import io.stave.server.service.MemberState;
+import io.stave.server.service.MemberState.Participation;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.atomic.AtomicInteger;
+import org.junit.jupiter.api.Test;
+
+class DowngradeTest extends TestNodes {
+
+    private MemberState seen(PeerId member) {
+        return nodes.get(0).members().stream()
+                .filter(state -> state.node().equals(member.getEndpoint().toString()))
+                .findFirst()
+                .orElseThrow();
+    }
+
+    @Test
+    void downgradedNodeIsRefusedUntilItIsUpgraded() throws Exception {
+        grow(3);
+        until(() -> nodes.get(0).members().stream()
+                        .filter(state -> state.participation() == Participation.ACTIVE)
+                        .count()
+                == 3);
+        until(() -> nodes.stream()
+                .allMatch(node -> node.shards().home().context().node().forms().has(Forms.LATEST)));
+        PeerId name = nodes.get(2).member().self();
+        nodes.remove(2).close();
+        Authority authority = Authority.read(NodeDirectory.of(directory.resolve("node2")));
+        Struct report = Fields.of("name", name, "release", "0.2.0", "reads", Forms.HASHES);
+        AtomicInteger appends = new AtomicInteger();
+        try (Network old = new Network(authority.issue(name.getIp()))) {
+            Control control = new Control(old);
+            control.serve(Members.STATE, asker -> CompletableFuture.completedFuture(report));
+            Listener listener = new Listener(old, name.getEndpoint());
+            listener.registerProcessor(control);
+            listener.registerProcessor(new RpcProcessor<AppendEntriesRequest>() {
+                @Override
+                public void handleRequest(RpcContext context, AppendEntriesRequest request) {
+                    int unused = appends.incrementAndGet();
+                }
+
+                @Override
+                public String interest() {
+                    return AppendEntriesRequest.class.getName();
+                }
+            });
+            listener.init(null);
+            until(() -> seen(name).participation() == Participation.REFUSED);
+            assertEquals(1, once(0, new Add(key("count"), 1)));
+
+            assertEquals("0.2.0", seen(name).release());
+            assertFalse(seen(name).answers());
+            assertTrue(
+                    seen(name).problem().contains("feature version 4"),
+                    seen(name).problem());
+            CompletableFuture<Struct> asked =
+                    control.ask(nodes.get(0).member().self().getEndpoint(), Members.STATE, report);
+            assertTrue(assertThrows(ExecutionException.class, asked::get)
+                    .getMessage()
+                    .contains("is refused"));
+            assertEquals(0, appends.get());
+            listener.shutdown();
+        }
+        nodes.add(open(2));
+        awaitReady(nodes);
+        assertEquals(2, once(2, new Add(key("count"), 1)));
+        until(() -> seen(name).participation() == Participation.ACTIVE);
+    }
+}

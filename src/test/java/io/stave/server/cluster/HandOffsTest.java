@@ -1,0 +1,305 @@
+package io.stave.server.cluster;
+
+import static java.nio.charset.StandardCharsets.US_ASCII;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertNull;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.stave.server.cluster.group.NodeContext;
+import io.stave.server.cluster.node.HandOffStore;
+import io.stave.server.cluster.node.HandOffStore.Item;
+import io.stave.server.cluster.node.NodeDirectory;
+import io.stave.server.cluster.node.NodeFile;
+import io.stave.server.service.Command;
+import io.stave.server.service.Command.Delete;
+import io.stave.server.service.Command.Put;
+import io.stave.server.service.Condition;
+import io.stave.server.service.HandOff;
+import io.stave.server.service.Key;
+import io.stave.server.service.KeyValueService.Consistency;
+import io.stave.server.service.MemberState;
+import io.stave.server.service.Result;
+import io.stave.server.service.Result.Status;
+import io.stave.server.service.Transaction;
+import io.stave.server.service.Transaction.Outcome;
+import io.stave.server.service.Value;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
+import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.MethodOrderer.OrderAnnotation;
+import org.junit.jupiter.api.Order;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.TestMethodOrder;
+import org.junit.jupiter.api.Timeout;
+
+/** Plain writes on nodes that do not reach a leader. */
+@Timeout(600)
+@TestMethodOrder(OrderAnnotation.class)
+class HandOffsTest extends TestNodes {
+
+    private Result one(int node, Command command) {
+        return nodes.get(node)
+                .execute(Transaction.of(command), Consistency.ONE)
+                .join()
+                .result();
+    }
+
+    private static Put put(String key, String value) {
+        return new Put(key(key), value.getBytes(US_ASCII));
+    }
+
+    private @Nullable String get(int node, String key, Consistency consistency) {
+        Value value = nodes.get(node).get(key(key), consistency).join();
+        return value == null ? null : new String(value.bytes(), US_ASCII);
+    }
+
+    private HandOffStore store(int node) {
+        return nodes.get(node).handOffs();
+    }
+
+    /** No later entry has an earlier time. The time of day may be far ahead of it, where writes have been slow. */
+    private long logTime() {
+        return nodes.get(0).member().replica().time();
+    }
+
+    private void growAndAgree(int count) throws IOException {
+        grow(count);
+        until(() -> nodes.stream().allMatch(ReplicatedStore::takesHandOffs));
+    }
+
+    /** Waits until each node has asked the others, and knows for how long it has not heard of them. */
+    private void awaitAnswers() {
+        until(() -> nodes.stream()
+                .allMatch(
+                        node -> node.takesHandOffs() && node.members().stream().allMatch(MemberState::answers)));
+    }
+
+    /** Has all groups be silent for long, until they are asked again. */
+    private void waitLong() {
+        nanosAhead += TimeUnit.MINUTES.toNanos(1);
+    }
+
+    @Test
+    void aNodeTakesWritesWithoutAMajorityAndBringsThemToTheOthers() throws IOException {
+        growAndAgree(2);
+        run(0, put("changed", "old"));
+        run(0, put("deleted", "old"));
+        // What a follower has not applied yet would count as later than the writes that it takes.
+        assertEquals("old", get(0, "deleted", Consistency.QUORUM));
+        nodes.remove(1).close();
+        waitLong();
+        Result taken = one(0, put("changed", "new"));
+        assertEquals(Status.HANDED_OFF, taken.status());
+        assertEquals(1, taken.number());
+        assertEquals(Status.HANDED_OFF, one(0, new Delete(key("deleted"))).status());
+        Put lock = new Put(key("lock"), new byte[1], null, Value.NEVER, Condition.ABSENT, false);
+        assertThrows(CompletionException.class, () -> one(0, lock), "another node may have given it");
+        assertEquals("new", get(0, "changed", Consistency.ONE));
+        nodes.remove(0).close();
+        removedNodesStillShowThem(directory.resolve("node0"));
+        nodes.add(open(0));
+        assertEquals("new", get(0, "changed", Consistency.ONE), "it is on the disk");
+        assertNull(get(0, "deleted", Consistency.ONE));
+        nodes.add(open(1));
+        until(() -> store(0).waitingCount() == 0);
+        assertEquals("new", get(1, "changed", Consistency.QUORUM));
+        assertNull(get(1, "deleted", Consistency.QUORUM));
+        assertEquals(0, store(0).refusedCount());
+    }
+
+    /** The time of the log stood still while nobody led, when the node that was left alone counted on. */
+    @Test
+    void whatWasWrittenAfterAllWereDownStays() throws IOException {
+        growAndAgree(3);
+        int refused = store(0).refusedCount();
+        run(0, put("k", "first"));
+        nodes.remove(2).close();
+        nodes.remove(1).close();
+        waitLong();
+        assertEquals(Status.HANDED_OFF, one(0, put("k", "older")).status());
+        nodes.remove(0).close();
+        nodes.add(open(1));
+        nodes.add(open(2));
+        awaitReady(nodes);
+        once(0, put("k", "newer"));
+        ReplicatedStore alone = open(0);
+        nodes.add(0, alone);
+        until(() -> store(0).waitingCount() == 0);
+        assertEquals("newer", get(1, "k", Consistency.QUORUM));
+        assertEquals(refused + 1, store(0).refusedCount());
+    }
+
+    private static void removedNodesStillShowThem(Path data) throws IOException {
+        assertNull(ClusterClient.handOffsOfRemoved(data), "it is still a member");
+        Path root = NodeDirectory.of(data);
+        NodeFile file = NodeFile.read(root);
+        file.with(file.members(), NodeFile.State.REMOVED).write(root);
+        assertEquals(
+                List.of(key("changed"), key("deleted")),
+                ClusterClient.handOffsOfRemoved(data).stream()
+                        .map(item -> item.write().key())
+                        .toList());
+        file.write(root);
+    }
+
+    @Test
+    void anotherNodeKeepsACopyUntilTheFirstIsDone() throws IOException {
+        growAndAgree(2);
+        Result taken;
+        do { // again if a leader was asked just then, or the other node is slow
+            waitLong();
+            taken = one(0, put("copied", "v"));
+        } while (taken.status() != Status.HANDED_OFF || taken.number() != 2);
+        until(() -> store(0).waitingCount() == 0 && store(1).waitingCount() == 0);
+        assertEquals("v", get(1, "copied", Consistency.QUORUM));
+        assertEquals(Status.DONE, one(0, put("copied", "next")).status(), "a leader is there");
+    }
+
+    @Test
+    void aLaterWriteByTheSameNodeTakesItsPlace() throws IOException {
+        until(() -> nodes.get(0).takesHandOffs());
+        Item before = store(0).take("a:1:2", new HandOff(put("k", "kept"), logTime(), 0, 0));
+        run(0, put("k", "next"));
+        assertEquals(0, store(0).waitingCount());
+        assertFalse(store(0).refuse(before, "it came later"));
+        assertEquals("next", get(0, "k", Consistency.QUORUM)); // The node may be a follower, which has it only now.
+        assertEquals("next", get(0, "k", Consistency.ONE));
+    }
+
+    /** The cluster has it, whatever has become of what was kept before. */
+    @Test
+    @Order(Integer.MAX_VALUE) // What was kept before stays on the disk.
+    void aLaterWriteDoesNotNeedTheDiskOfTheNodeThatItPasses() {
+        until(() -> nodes.get(0).takesHandOffs());
+        Item unused = store(0).take("a:1:2", new HandOff(put("k", "kept"), logTime(), 0, 0));
+        CompletableFuture<Outcome> next = nodes.get(0).execute(Transaction.of(put("k", "next")), Consistency.QUORUM);
+        store(0).close();
+        assertTrue(next.join().applied());
+        run(0, put("k", "last"));
+        assertEquals("last", get(0, "k", Consistency.QUORUM));
+    }
+
+    @Test
+    @Order(Integer.MAX_VALUE - 1) // The others want two nodes.
+    void whatComesTooLateStaysWithTheNode() throws IOException {
+        growAndAgree(3);
+        awaitAnswers();
+        run(0, put("k", "old"));
+        Key key = key("k");
+        nodes.get(2).network().close();
+        // Else the leader would not note the delete, for no node takes writes so soon.
+        until(() -> nodes.subList(0, 2).stream()
+                .allMatch(node -> node.members().stream().anyMatch(member -> !member.answers())));
+        until(() -> nodes.subList(0, 2).stream().anyMatch(node -> node.member().leads()));
+        waitLong();
+        assertEquals(Status.HANDED_OFF, one(2, put("k", "late")).status());
+        assertFalse(nodes.get(0)
+                        .execute(Transaction.of(new Delete(key)), Consistency.QUORUM)
+                        .join()
+                        .result()
+                        .version()
+                == 0);
+        restart(2);
+        until(() -> store(2).refusedCount() == 1 && store(2).waitingCount() == 0);
+        assertNull(get(2, "k", Consistency.QUORUM));
+        assertNull(get(2, "k", Consistency.ONE));
+        assertNull(get(0, "k", Consistency.QUORUM));
+        try (ClusterClient client = new ClusterClient(directory.resolve("node0"))) {
+            String node = nodes.get(2).member().self().getEndpoint().toString();
+            Item late = client.handOffs(node).get(0);
+            assertTrue(late.refusal().contains("later"), late.refusal());
+            // Other tests may have left some on other nodes.
+            until(() -> client.members().stream()
+                    .anyMatch(member -> member.node().equals(node) && member.refusedHandOffs() == 1));
+            assertTrue(client.decide(node, late, true));
+            assertFalse(client.decide(node, late, false), "it is decided");
+            assertEquals(0, store(2).refusedCount());
+        }
+        assertEquals("late", get(0, "k", Consistency.QUORUM));
+    }
+
+    /** Each write is on two disks, and the node that has taken them is down when a leader is there again. */
+    @Test
+    @Tag("long")
+    void anotherNodeBringsWhatOneHasTakenThatIsDown() throws Exception {
+        beginAnew();
+        growAndAgree(3);
+        ReplicatedStore taker = nodes.remove(2);
+        String name = taker.member().self().toString();
+        taker.close();
+        long now = logTime();
+        List<Item> taken = List.of(
+                Item.of(name, new HandOff(put("a", "late"), now, now, 0)),
+                Item.of(name, new HandOff(put("b", "late"), now, now, 0)));
+        run(0, put("b", "next"));
+        awaitSilence(1); // As long as it counts as there, it has said that it keeps nothing.
+        taken.forEach(store(0)::add);
+        until(() -> store(0).waitingCount() == 0);
+        assertEquals("late", get(0, "a", Consistency.QUORUM));
+        assertEquals("next", get(0, "b", Consistency.QUORUM));
+        assertEquals(1, store(0).refusedCount());
+        try (ClusterClient client = new ClusterClient(directory.resolve("node0"))) {
+            String node = nodes.get(0).member().self().getEndpoint().toString();
+            assertTrue(client.decide(node, client.handOffs(node).get(0), true));
+        }
+        assertEquals("late", get(0, "b", Consistency.QUORUM));
+        run(0, put("b", "last"));
+
+        try (HandOffStore kept = new HandOffStore(NodeContext.handOffs(NodeDirectory.of(directory.resolve("node2"))))) {
+            taken.forEach(kept::add);
+        }
+        nodes.add(open(2));
+        until(() -> store(0).doneCount() == 0);
+        assertEquals(0, store(2).waitingCount());
+        assertEquals(0, store(2).refusedCount(), "somebody has decided about it");
+        assertEquals("last", get(2, "b", Consistency.QUORUM));
+    }
+
+    @Test
+    @Tag("long")
+    void whatWasNotAppliedIsListedOnce() throws Exception {
+        beginAnew();
+        growAndAgree(3);
+        long now = logTime();
+        run(0, put("k", "next"));
+        ReplicatedStore taker = nodes.remove(2);
+        Item late = Item.of(taker.member().self().toString(), new HandOff(put("k", "late"), now, now, 0));
+        taker.close();
+        awaitSilence(1);
+        store(0).add(late);
+        until(() -> store(0).refusedCount() == 1);
+        try (HandOffStore kept = new HandOffStore(NodeContext.handOffs(NodeDirectory.of(directory.resolve("node2"))))) {
+            kept.add(late);
+        }
+        nodes.add(open(2));
+        until(() -> store(0).refusedCount() == 0);
+        assertEquals(1, store(2).refusedCount());
+    }
+
+    @Test
+    @Tag("long")
+    void noneIsLostWhileTheDataIsDivided() throws Exception {
+        beginAnew();
+        growAndAgree(2);
+        nodes.remove(1).close();
+        waitLong();
+        for (int i = 0; i < 100; i++) {
+            assertEquals(Status.HANDED_OFF, one(0, put("k" + i, "v")).status());
+        }
+        nodes.add(open(1));
+        until(() -> nodes.get(0).leader() != null);
+        divide(2);
+        until(() -> store(0).waitingCount() == 0);
+        for (int i = 0; i < 100; i++) {
+            assertEquals("v", get(1, "k" + i, Consistency.QUORUM));
+        }
+        assertEquals(0, store(0).refusedCount());
+    }
+}

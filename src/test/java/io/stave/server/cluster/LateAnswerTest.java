@@ -1,0 +1,125 @@
+package io.stave.server.cluster;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import com.alipay.sofa.jraft.entity.PeerId;
+import com.alipay.sofa.jraft.rpc.RpcContext;
+import com.alipay.sofa.jraft.rpc.RpcProcessor;
+import com.alipay.sofa.jraft.util.Endpoint;
+import com.google.protobuf.ByteString;
+import com.google.protobuf.BytesValue;
+import io.stave.server.cluster.group.Forms;
+import io.stave.server.cluster.group.GroupContext;
+import io.stave.server.cluster.group.NodeContext;
+import io.stave.server.cluster.machine.Machine;
+import io.stave.server.cluster.route.LeaderClient;
+import io.stave.server.cluster.route.ShardClient;
+import io.stave.server.cluster.wire.Authority;
+import io.stave.server.cluster.wire.Identity;
+import io.stave.server.cluster.wire.Link;
+import io.stave.server.cluster.wire.Listener;
+import io.stave.server.cluster.wire.Network;
+import io.stave.server.replica.codec.Answer;
+import io.stave.server.replica.codec.TransactionForm;
+import io.stave.server.service.Command;
+import io.stave.server.service.Command.SetExpiry;
+import io.stave.server.service.Condition;
+import io.stave.server.service.Key;
+import io.stave.server.service.Namespace;
+import io.stave.server.service.Result;
+import io.stave.server.service.Result.Status;
+import io.stave.server.service.Transaction;
+import io.stave.server.service.Transaction.Outcome;
+import io.stave.server.service.Transaction.Requirement;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.BlockingQueue;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+import java.util.concurrent.atomic.AtomicLong;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** The node that was asked for a lock stands still while the leader's answer arrives. */
+class LateAnswerTest {
+
+    private static final Identity NODE = Authority.create().issue("127.0.0.1");
+    private static final Key LOCK = Key.of(Namespace.DEFAULT, new byte[] {1});
+
+    /** A leader that does what it is asked under versions that grow. */
+    private static final class Leading implements RpcProcessor<BytesValue> {
+        private final BlockingQueue<Transaction> asked = new LinkedBlockingQueue<>();
+        private final TestLine line;
+        private final AtomicLong version = new AtomicLong();
+
+        Leading(TestLine line) {
+            this.line = line;
+        }
+
+        @Override
+        public void handleRequest(RpcContext context, BytesValue request) {
+            long next = version.incrementAndGet();
+            line.fail(next == 1);
+            byte[] entry = request.getValue().toByteArray();
+            Result result = Result.received(Status.DONE, null, 0, next);
+            context.sendResponse(BytesValue.of(ByteString.copyFrom(
+                    Answer.of(new Outcome(true, -1, List.of(result))).encode())));
+            asked.add(TransactionForm.read(entry));
+        }
+
+        @Override
+        public String interest() {
+            return BytesValue.class.getName();
+        }
+    }
+
+    @Test
+    void aLockLivesFromWhenItsHolderIsTold(@TempDir Path directory) throws Exception {
+        Endpoint at = new Endpoint("127.0.0.1", NetworkTest.freePort());
+        try (Network server = new Network(NODE);
+                Network client = new Network(NODE);
+                TestLine line = new TestLine(at)) {
+            Listener listener = new Listener(server, at);
+            Leading leading = new Leading(line);
+            listener.registerProcessor(leading);
+            listener.init(null);
+            try {
+                NodeContext node = NodeContext.of(directory, Runnable::run, Machine.of(directory), Map.of(), "");
+                node.forms().agreed(Forms.LATEST);
+                PeerId leader = new PeerId(line.near(), 0);
+                LeaderClient way =
+                        new LeaderClient(new ShardClient(client::call, GroupContext.HOME), node, () -> leader, null);
+                long begun = System.nanoTime();
+                client.link(line.near()).ready().get();
+                client.dataLink(line.near()).ready().get();
+                // The client may believe the clock of the other end to be behind by as much.
+                long connecting = System.nanoTime() - begun;
+
+                long lifetime = Command.in(1_000);
+                CompletableFuture<Outcome> taken = way.execute(
+                        Transaction.of(new Command.Put(LOCK, new byte[1], null, lifetime, Condition.NONE, false)));
+                leading.asked.take();
+                long held = TimeUnit.MILLISECONDS.toNanos(Link.LEEWAY_MILLIS + 1) + connecting;
+                assertThrows(TimeoutException.class, () -> taken.get(held, TimeUnit.NANOSECONDS));
+                line.fail(false);
+
+                long told = taken.get().result().version();
+                // On a busy machine the answer to the renewal is late too, and another one follows.
+                assertTrue(told >= 2, "the lock was not renewed");
+                assertEquals(leading.version.get(), told, "the version that the lock has now");
+                Transaction renewal = leading.asked.take();
+                assertEquals(List.of(new SetExpiry(LOCK, lifetime, SetExpiry.When.ALWAYS)), renewal.commands());
+                Requirement unchanged = renewal.requirements().get(1);
+                assertEquals(LOCK, unchanged.key());
+                assertEquals(1, unchanged.condition().number());
+            } finally {
+                listener.shutdown();
+            }
+        }
+    }
+}

@@ -1,0 +1,173 @@
+package io.stave.server.cluster;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import com.alipay.sofa.jraft.entity.PeerId;
+import com.alipay.sofa.jraft.rpc.RpcContext;
+import com.alipay.sofa.jraft.rpc.RpcProcessor;
+import com.alipay.sofa.jraft.util.Endpoint;
+import com.google.protobuf.ByteString;
+import com.google.protobuf.BytesValue;
+import io.stave.server.cluster.group.NodeContext;
+import io.stave.server.cluster.machine.Machine;
+import io.stave.server.cluster.route.Freshness;
+import io.stave.server.cluster.route.LeaderClient;
+import io.stave.server.cluster.route.LeaderService;
+import io.stave.server.cluster.route.RemoteShard;
+import io.stave.server.cluster.route.ShardClient;
+import io.stave.server.cluster.wire.Authority;
+import io.stave.server.cluster.wire.Listener;
+import io.stave.server.cluster.wire.Network;
+import io.stave.server.replica.codec.Answer;
+import io.stave.server.service.Command;
+import io.stave.server.service.Command.Put;
+import io.stave.server.service.Hash;
+import io.stave.server.service.Hash.Field;
+import io.stave.server.service.HashCommand.AddToField;
+import io.stave.server.service.Key;
+import io.stave.server.service.Namespace;
+import io.stave.server.service.ServiceException;
+import io.stave.server.service.ServiceException.Reason;
+import io.stave.server.service.Transaction;
+import io.stave.server.service.Transaction.Idempotency;
+import io.stave.server.service.Value;
+import java.io.DataInputStream;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.AtomicReference;
+import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** What a node hears of a write that it has passed on. */
+class LeaderClientTest {
+
+    private static Reason refusal(CompletableFuture<Answer> taken) throws IOException {
+        ByteString sent = LeaderService.encode(taken).join();
+        ServiceException refusal =
+                Answer.decode(new DataInputStream(sent.newInput())).refusal();
+        return refusal.reason();
+    }
+
+    /** Or it would be sent again, and count twice. */
+    @Test
+    void aWriteWhoseAnswerIsLostDoesNotLookAsIfNothingWasDone() throws IOException {
+        Answer unsendable = new Answer(null, null);
+        assertEquals(Reason.OUTCOME_UNKNOWN, refusal(CompletableFuture.completedFuture(unsendable)));
+        assertEquals(Reason.OUTCOME_UNKNOWN, refusal(CompletableFuture.failedFuture(new OutOfMemoryError())));
+        ServiceException full = new ServiceException(Reason.DISK_FULL, "nothing was written");
+        assertEquals(Reason.DISK_FULL, refusal(CompletableFuture.completedFuture(Answer.refused(full))));
+        assertTrue(
+                LeaderService.encode(CompletableFuture.completedFuture(null))
+                        .join()
+                        .isEmpty(),
+                "it does not lead");
+    }
+
+    /** Or whoever has asked for it would look for another replica, and write once more. */
+    @Test
+    void aWriteIsNotToBeSentElsewhereWhenTheReplicaMovesBeforeAllHaveConfirmedIt(@TempDir Path directory)
+            throws IOException {
+        NodeContext node = NodeContext.of(directory, Runnable::run, Machine.of(directory), Map.of(), "");
+        try (Network network = new Network(Authority.create().issue("127.0.0.1"))) {
+            Freshness freshness = new Freshness(new ShardClient(network::call, 2), node, () -> {
+                throw new ServiceException(Reason.MOVED, "ask another");
+            });
+            CompletionException failure = assertThrows(
+                    CompletionException.class, () -> freshness.everywhere().join());
+            assertEquals(Reason.OUTCOME_UNKNOWN, RemoteShard.refusal(failure).reason());
+        }
+    }
+
+    private static Reason refusal(LeaderClient leader, @Nullable Idempotency name) {
+        Put put = new Put(Key.of(Namespace.DEFAULT, new byte[1]), new byte[1]);
+        Transaction write = new Transaction(List.of(put), List.of(), false, name);
+        CompletionException failure = assertThrows(
+                CompletionException.class, () -> leader.execute(write).join());
+        return RemoteShard.refusal(failure).reason();
+    }
+
+    /** A log with hashes would stop the nodes that cannot read them. */
+    @Test
+    void thereAreNoHashesUntilAllNodesKnowThem(@TempDir Path directory) throws IOException {
+        NodeContext node = NodeContext.of(directory, Runnable::run, Machine.of(directory), Map.of(), "");
+        Key key = Key.of(Namespace.DEFAULT, new byte[1]);
+        AddToField add = new AddToField(key, new byte[1], 1);
+        Put put = new Put(key, Hash.of(List.of(new Field(new byte[1], new byte[1]))), Value.NEVER);
+        try (Network network = new Network(Authority.create().issue("127.0.0.1"))) {
+            LeaderClient client = new LeaderClient(
+                    new ShardClient(network::call, 2),
+                    node,
+                    () -> {
+                        throw new AssertionError("it is on its way");
+                    },
+                    null);
+            for (Command change : List.of(add, put)) {
+                CompletionException failure =
+                        assertThrows(CompletionException.class, () -> client.execute(Transaction.of(change))
+                                .join());
+                assertEquals(Reason.UNAVAILABLE, RemoteShard.refusal(failure).reason(), failure::toString);
+            }
+        }
+    }
+
+    /** The first may have been taken, though its answer was lost. */
+    @Test
+    void aRefusalOfTheSecondTryDoesNotSayThatNothingWasWritten(@TempDir Path directory) throws IOException {
+        Endpoint at = new Endpoint("127.0.0.1", NetworkTest.freePort());
+        AtomicInteger tries = new AtomicInteger();
+        AtomicReference<Reason> later = new AtomicReference<>(Reason.DISK_FULL);
+        Idempotency once = new Idempotency(Namespace.DEFAULT, new byte[1], new byte[32]);
+        NodeContext node = NodeContext.of(directory, Runnable::run, Machine.of(directory), Map.of(), "");
+        try (Network network = new Network(Authority.create().issue("127.0.0.1"))) {
+            Listener listener = new Listener(network, at);
+            listener.registerProcessor(new RpcProcessor<BytesValue>() {
+                @Override
+                public void handleRequest(RpcContext context, BytesValue request) {
+                    Reason reason = tries.incrementAndGet() == 1 ? Reason.OUTCOME_UNKNOWN : later.get();
+                    Answer answer = Answer.refused(new ServiceException(reason, "a test wants it"));
+                    context.sendResponse(BytesValue.of(ByteString.copyFrom(answer.encode())));
+                }
+
+                @Override
+                public String interest() {
+                    return BytesValue.class.getName();
+                }
+            });
+            listener.init(null);
+            LeaderClient leader =
+                    new LeaderClient(new ShardClient(network::call, 2), node, () -> new PeerId(at, 0), null);
+            assertEquals(Reason.OUTCOME_UNKNOWN, refusal(leader, once));
+            assertEquals(2, tries.get());
+            assertEquals(Reason.DISK_FULL, refusal(leader, once), "nobody has taken this one");
+            tries.set(0);
+            later.set(Reason.MOVED);
+            assertEquals(Reason.OUTCOME_UNKNOWN, refusal(leader, once), "it was taken before the shard was divided");
+            listener.shutdown();
+        }
+    }
+
+    /** Or its client would wait for ever, and what it takes here would be lost to others. */
+    @Test
+    void aWriteForWhichThereIsNoMemoryEnds(@TempDir Path directory) throws IOException {
+        NodeContext node = NodeContext.of(directory, Runnable::run, Machine.of(directory), Map.of(), "");
+        PeerId peer = new PeerId(new Endpoint("127.0.0.1", 1), 0) {
+            @Override
+            public Endpoint getEndpoint() {
+                throw new OutOfMemoryError();
+            }
+        };
+        try (Network network = new Network(Authority.create().issue("127.0.0.1"))) {
+            ShardClient client = new ShardClient(network::call, 2);
+            LeaderClient unsure = new LeaderClient(client, node, () -> peer, null);
+            assertEquals(Reason.OUTCOME_UNKNOWN, refusal(unsure, null), "it may be on its way");
+        }
+    }
+}

@@ -1,0 +1,256 @@
+package io.stave.server.cluster;
+
+import static java.nio.charset.StandardCharsets.US_ASCII;
+import static org.junit.jupiter.api.Assertions.assertArrayEquals;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertNotEquals;
+import static org.junit.jupiter.api.Assertions.assertNotNull;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import com.alipay.sofa.jraft.entity.PeerId;
+import com.google.protobuf.Struct;
+import io.stave.server.cluster.group.Forms;
+import io.stave.server.cluster.machine.Directories;
+import io.stave.server.cluster.members.Membership;
+import io.stave.server.cluster.node.NodeDirectory;
+import io.stave.server.cluster.node.NodeFile;
+import io.stave.server.cluster.wire.Control;
+import io.stave.server.cluster.wire.Fields;
+import io.stave.server.service.Command.Add;
+import io.stave.server.service.Command.Put;
+import io.stave.server.service.KeyValueService.Consistency;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Objects;
+import java.util.Random;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
+import java.util.concurrent.TimeUnit;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.MethodOrderer.OrderAnnotation;
+import org.junit.jupiter.api.Order;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.TestMethodOrder;
+import org.junit.jupiter.api.Timeout;
+
+/** Nodes that leave, are lost, or come back, where that could cost what the others need. */
+@Timeout(600)
+@TestMethodOrder(OrderAnnotation.class)
+class MembershipTest extends TestNodes {
+
+    static Struct ask(ReplicatedStore by, ReplicatedStore node, String what, Struct fields) {
+        return new Control(by.network())
+                .ask(node.member().self().getEndpoint(), what, fields)
+                .join();
+    }
+
+    /** Else the new one would know nobody whom it could ask to take it in. */
+    @Test
+    @Order(1) // while there is one
+    void whoAsksANodeThatIsJoiningItselfHearsOfTheMembers() throws IOException {
+        PeerId member = nodes.get(0).member().self();
+        Path joining = directory.resolve("node1");
+        try (ClusterClient client = new ClusterClient(directory.resolve("node0"))) {
+            Founding.join(joining, client.invite(), "127.0.0.1:" + NetworkTest.freePort());
+        }
+        nodes.get(0).close();
+        nodes.add(open(1));
+        Path next = directory.resolve("next");
+        try (ClusterClient client = new ClusterClient(joining)) {
+            Founding.join(next, client.invite(), "127.0.0.1:" + NetworkTest.freePort());
+        }
+        assertEquals(List.of(member), NodeFile.read(NodeDirectory.of(next)).members());
+        nodes.set(0, open(0));
+        until(() -> nodes.get(1).health().ready());
+    }
+
+    /** The coordinator of the shards may ask for a replica again that has just been taken in. */
+    @Test
+    void theLogIsShortenedThoughANodeIsAddedThatIsAMemberAlready() throws IOException {
+        grow(2);
+        ReplicatedStore leader = leader();
+        for (ReplicatedStore node : nodes) {
+            CompletableFuture<?> added = leader.member().add(node.member().self());
+            assertThrows(CompletionException.class, added::join);
+        }
+        assertFalse(leader.member().isAdding(), "else no snapshot is taken");
+    }
+
+    /** The step was planned when the other one still answered, or did not count as silent yet. */
+    @Test
+    @Order(Integer.MAX_VALUE - 2) // among three
+    void ofThreeVotersNoneLeavesWhenAnotherHasJustFailed() throws IOException {
+        grow(3);
+        ReplicatedStore leader = leader();
+        int failed = (nodes.indexOf(leader) + 1) % 3;
+        PeerId leaving = nodes.get((failed + 1) % 3).member().self();
+        until(() -> leader.member().voters().size() == 3 && !leader.member().isAdding());
+        nodes.get(failed).member().stop(); // Its machine still answers.
+        CompletionException refusal =
+                assertThrows(CompletionException.class, leader.member().remove(leaving)::join);
+        String why = String.valueOf(refusal.getCause().getMessage());
+        assertTrue(why.contains(address(nodes.get(failed)) + " does not answer"), why);
+        assertEquals(1, once(leader, new Add(key("after"), 1)));
+        restart(failed);
+        awaitReady(nodes);
+    }
+
+    /** Whoever types the command where a node has failed. */
+    @Test
+    void aNewNodeIsSentToOneThatAnswersAndStays() throws IOException {
+        grow(2);
+        String stays = address(nodes.get(0));
+        String leaves = address(nodes.get(1));
+        try (ClusterClient client = new ClusterClient(directory.resolve("node1"))) {
+            until(() -> client.invite().startsWith(leaves + "/"));
+            assertTrue(client.inviteInPlaceOf(leaves).startsWith(stays + "/"));
+            nodes.get(1).close();
+            assertTrue(client.invite().startsWith(stays + "/"));
+            nodes.get(0).close();
+            assertTrue(client.invite().startsWith(leaves + "/"), "none is up yet");
+        }
+        nodes.set(0, open(0));
+        nodes.set(1, open(1));
+    }
+
+    /** Such as with a command that was copied from the machine of a member, with the name of that. */
+    @Test
+    void aMemberThatAnswersDoesNotLeaveForWhoNamesItsAddress() throws IOException {
+        grow(2);
+        awaitSilence(0);
+        for (ReplicatedStore node : nodes) {
+            Struct twin = Forms.addTo(Fields.of("name", address(node) + ":5"));
+            assertThrows(CompletionException.class, () -> ask(nodes.get(0), node, "add", twin));
+        }
+        assertEquals(nodes.size(), nodes.get(0).member().members().size());
+    }
+
+    /** Who believes that stops for good. */
+    @Test
+    void nobodyHearsThatItWasRemovedFromALeaderWithoutAMajority() throws IOException {
+        grow(2);
+        ReplicatedStore leader = leader();
+        Struct stranger = Fields.of("name", "127.0.0.1:1:5");
+        assertTrue(ask(leader, leader, "is-member", stranger).containsFields("member"));
+        assertFalse(Fields.isTrue(ask(leader, leader, "is-member", stranger), "member"));
+        int other = leader == nodes.get(0) ? 1 : 0;
+        nodes.get(other).close();
+        assertThrows(RuntimeException.class, () -> ask(leader, leader, "is-member", stranger));
+        nodes.set(other, open(other));
+    }
+
+    /** The threads of all connections hear how others are. */
+    @Test
+    void nobodyIsHeldUpWhileADiskTakesTheNamesOfTheMembers() throws Exception {
+        PeerId self = new PeerId("127.0.0.1", 1, 5);
+        Membership membership = new Membership(
+                directory,
+                new NodeFile(self, List.of(self), "", NodeFile.State.MEMBER),
+                "",
+                new Control(nodes.get(0).network()),
+                () -> nodes.get(0).member(),
+                Runnable::run);
+        synchronized (membership) {
+            assertTrue(CompletableFuture.supplyAsync(() -> membership.meets(Fields.of("epoch", 0)))
+                    .get(1, TimeUnit.MINUTES));
+        }
+    }
+
+    @Test
+    @Order(Integer.MAX_VALUE - 1) // among three
+    void aNodeWhoseDirectoryWasPutBackJoinsAgainAndGetsAllData() throws IOException {
+        grow(3);
+        Path data = directory.resolve("node2");
+        Path copy = directory.resolve("copy");
+        PeerId before = nodes.get(2).member().self();
+        nodes.get(2).close();
+        copy(data, copy);
+        nodes.set(2, open(2));
+        until(() -> nodes.get(2).health().ready());
+        long unused = run(0, new Put(key("back"), "new".getBytes(US_ASCII)));
+        // A node waits for the others two seconds at its start, which a busy machine may miss.
+        for (int i = 0; i < 3 && before.equals(nodes.get(2).member().self()); i++) {
+            nodes.get(2).close();
+            Directories.delete(data);
+            copy(copy, data);
+            nodes.set(2, open(2));
+        }
+        assertNotEquals(before, nodes.get(2).member().self());
+        until(() -> nodes.get(2).health().ready());
+        assertArrayEquals(
+                "new".getBytes(US_ASCII),
+                Objects.requireNonNull(
+                                nodes.get(2).get(key("back"), Consistency.ONE).join())
+                        .bytes());
+        until(() -> !Files.exists(NodeDirectory.of(data).resolve("old")));
+        assertFalse(NodeDirectory.hasForgotten(NodeDirectory.of(data)));
+    }
+
+    /** Else three of four nodes would be needed, one of which is new, though two of three had been enough. */
+    @Test
+    @Order(Integer.MAX_VALUE) // It leaves others.
+    void aNodeVotesWhenTheOneThatIsLostHasLeft() throws IOException {
+        grow(3);
+        until(() -> nodes.stream().allMatch(node -> node.members().size() == 3));
+        awaitSilence(0);
+        ReplicatedStore down = nodes.remove(1);
+        PeerId lost = down.member().self();
+        down.close();
+        until(() -> nodes.stream()
+                .flatMap(node -> node.members().stream())
+                .noneMatch(member -> member.node().equals(lost.getEndpoint().toString()) && member.answers()));
+        try (ClusterClient client = new ClusterClient(directory.resolve("node0"))) {
+            Founding.join(directory.resolve("node3"), client.invite(), "127.0.0.1:" + NetworkTest.freePort());
+            ReplicatedStore added = open(3);
+            nodes.add(added);
+            until(() -> added.health().ready());
+            assertEquals(1, once(2, new Add(key("k"), 1)));
+            for (ReplicatedStore node : nodes) {
+                assertEquals(3, node.member().voters().size());
+                assertEquals(List.of(added.member().self()), node.member().learners());
+            }
+            assertTrue(client.remove(lost.getEndpoint().toString()));
+            until(() -> nodes.stream()
+                    .allMatch(node ->
+                            node.member().voters().contains(added.member().self())));
+            String word = client.inviteInPlaceOf(address(nodes.get(1)));
+            Founding.join(directory.resolve("node4"), word, "127.0.0.1:" + NetworkTest.freePort());
+        }
+        ReplicatedStore next = open(4);
+        nodes.add(next);
+        until(() -> next.health().ready());
+        // The others are a majority for the removal, of which it has heard when it has read at 'quorum'.
+        assertNotNull(next.get(key("k"), Consistency.QUORUM).join());
+        assertEquals(3, next.member().voters().size());
+        assertEquals(2, once(3, new Add(key("k"), 1)));
+    }
+
+    /** It gives up the lead when the second one has much to write and answers late, and has to lead again. */
+    @Test
+    @Tag("long")
+    void aSecondNodeJoinsThoughItTakesLongToCatchUp() throws Exception {
+        beginAnew();
+        Random random = new Random(1);
+        for (int i = 0; i < 40; i++) {
+            byte[] value = new byte[1 << 20];
+            random.nextBytes(value);
+            run(0, new Put(key("k" + i), value));
+        }
+        join();
+    }
+
+    private static void copy(Path from, Path to) throws IOException {
+        List<Path> all;
+        try (Stream<Path> found = Files.walk(from)) {
+            all = found.toList();
+        }
+        for (Path one : all) {
+            Path unused = Files.copy(one, to.resolve(from.relativize(one)));
+        }
+    }
+}

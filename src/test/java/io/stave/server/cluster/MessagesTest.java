@@ -1,0 +1,52 @@
+package io.stave.server.cluster;
+
+import static java.nio.charset.StandardCharsets.US_ASCII;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+
+import io.stave.server.service.Message;
+import io.stave.server.service.Namespace;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.BlockingQueue;
+import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.Test;
+
+/** What is published on one node is heard on the others. */
+class MessagesTest extends TestNodes {
+
+    private static final int MANY = 5_000;
+
+    @Test
+    void allOthersHearAllMessagesInTheirOrder() throws Exception {
+        grow(3);
+        List<BlockingQueue<String>> heard = new ArrayList<>();
+        for (ReplicatedStore node : nodes) {
+            BlockingQueue<String> texts = new LinkedBlockingQueue<>();
+            heard.add(texts);
+            node.hear(message -> texts.add(new String(message.text(), US_ASCII)));
+        }
+        // Nodes learn of each other within a second.
+        until(() -> {
+            nodes.get(0).publish(message("first"));
+            return heard.get(1).contains("first") && heard.get(2).contains("first");
+        });
+        for (int i = 0; i < MANY; i++) {
+            nodes.get(0).publish(message("m" + i));
+        }
+        for (BlockingQueue<String> texts : heard.subList(1, 3)) {
+            int next = 0;
+            while (next < MANY) {
+                String text = texts.poll(1, TimeUnit.MINUTES);
+                if (!"first".equals(text)) {
+                    assertEquals("m" + next++, text);
+                }
+            }
+        }
+        assertEquals(0, heard.get(0).size(), "those of this node go another way");
+    }
+
+    private static Message message(String text) {
+        return new Message(Namespace.DEFAULT, false, false, new byte[] {'c'}, text.getBytes(US_ASCII));
+    }
+}

@@ -1,0 +1,570 @@
+package io.stave.server.cluster;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
+
+import com.alipay.sofa.jraft.entity.PeerId;
+import com.alipay.sofa.jraft.entity.RaftOutter.SnapshotMeta;
+import com.alipay.sofa.jraft.error.RaftError;
+import com.alipay.sofa.jraft.rpc.RpcContext;
+import com.alipay.sofa.jraft.rpc.RpcProcessor;
+import com.alipay.sofa.jraft.rpc.RpcRequests.AppendEntriesRequest;
+import com.alipay.sofa.jraft.rpc.RpcRequests.ErrorResponse;
+import com.alipay.sofa.jraft.rpc.RpcRequests.InstallSnapshotRequest;
+import com.alipay.sofa.jraft.rpc.RpcRequests.PingRequest;
+import com.alipay.sofa.jraft.rpc.RpcRequests.RequestVoteRequest;
+import com.alipay.sofa.jraft.rpc.RpcRequests.TimeoutNowRequest;
+import com.alipay.sofa.jraft.util.Endpoint;
+import com.google.protobuf.BoolValue;
+import com.google.protobuf.ByteString;
+import com.google.protobuf.BytesValue;
+import com.google.protobuf.Message;
+import com.google.protobuf.Struct;
+import io.netty.channel.Channel;
+import io.netty.channel.ChannelHandlerContext;
+import io.netty.channel.ChannelInboundHandlerAdapter;
+import io.stave.engine.io.ChildJvm;
+import io.stave.engine.io.ChildJvm.Outcome;
+import io.stave.server.cluster.control.Recovery;
+import io.stave.server.cluster.members.Invitation;
+import io.stave.server.cluster.members.Membership;
+import io.stave.server.cluster.node.NodeFile;
+import io.stave.server.cluster.wire.Authority;
+import io.stave.server.cluster.wire.Control;
+import io.stave.server.cluster.wire.Fields;
+import io.stave.server.cluster.wire.Identity;
+import io.stave.server.cluster.wire.LateException;
+import io.stave.server.cluster.wire.Link;
+import io.stave.server.cluster.wire.Listener;
+import io.stave.server.cluster.wire.Network;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.NetworkInterface;
+import java.net.ServerSocket;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.Executor;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.ThreadLocalRandom;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+import java.util.concurrent.atomic.AtomicInteger;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Who may speak to whom. */
+public class NetworkTest {
+
+    private static final long PATIENCE_MILLIS = 60_000;
+
+    private static final PingRequest PING =
+            PingRequest.newBuilder().setSendTimestamp(1).build();
+
+    private final Endpoint at = new Endpoint("127.0.0.1", freePort());
+    private Network server;
+    private Listener listener;
+
+    private static final Authority AUTHORITY = Authority.create();
+    private static final Identity NODE = AUTHORITY.issue("127.0.0.1");
+
+    /** JVMs that run tests side by side have ports of their own, for one looks free while its node restarts. */
+    private static final int PORTS_OF_A_FORK = 4_000;
+
+    private static final int FIRST_PORT = 15_000 + Integer.getInteger("stave.test.fork", 0) % 4 * PORTS_OF_A_FORK;
+    private static final AtomicInteger PORTS =
+            new AtomicInteger(ThreadLocalRandom.current().nextInt(PORTS_OF_A_FORK));
+
+    /** Below those that connections are given: a node that is opened again wants its port back. */
+    public static int freePort() {
+        while (true) {
+            int port = FIRST_PORT + PORTS.getAndIncrement() % PORTS_OF_A_FORK;
+            try (ServerSocket socket = new ServerSocket(port, 1, InetAddress.getLoopbackAddress())) {
+                return socket.getLocalPort();
+            } catch (IOException e) {
+                // It is taken.
+            }
+        }
+    }
+
+    private record Answering(String interest) implements RpcProcessor<Message> {
+        @Override
+        public void handleRequest(RpcContext context, Message request) {
+            context.sendResponse(ErrorResponse.newBuilder().setErrorCode(7).build());
+        }
+    }
+
+    private void listen(Identity identity) throws IOException {
+        server = new Network(identity);
+        server.introduced(new Endpoint("127.0.0.1", 5));
+        server.introduced(new Endpoint("elsewhere.example", 5));
+        listener = new Listener(server, at);
+        listener.registerProcessor(new Answering(PingRequest.class.getName()));
+        listener.registerProcessor(new Answering(RequestVoteRequest.class.getName()));
+        listener.init(null);
+    }
+
+    @BeforeEach
+    void listen() throws IOException {
+        listen(NODE);
+    }
+
+    @AfterEach
+    void close() {
+        listener.shutdown();
+        server.close();
+    }
+
+    private CompletableFuture<Message> begin(Network client, Message request) throws Exception {
+        return begin(client, at, request, PATIENCE_MILLIS);
+    }
+
+    /** Also takes an answer that was long on its way, as all are on a busy machine. */
+    private static CompletableFuture<Message> begin(Network client, Endpoint to, Message request, long millis)
+            throws Exception {
+        client.link(to).ready().get();
+        CompletableFuture<Message> answered = new CompletableFuture<>();
+        client.call(to, request, millis, LateException.allowed(completing(answered)));
+        return answered;
+    }
+
+    private static Link.Callback completing(CompletableFuture<Message> answered) {
+        return (answer, failure) -> {
+            if (answer != null) {
+                answered.complete(answer);
+            } else {
+                answered.completeExceptionally(failure);
+            }
+        };
+    }
+
+    private Message ask(Network client, Message request) throws Exception {
+        return begin(client, request).get();
+    }
+
+    private static RequestVoteRequest vote(String sender) {
+        return RequestVoteRequest.newBuilder()
+                .setGroupId("data")
+                .setServerId(sender)
+                .setPeerId("127.0.0.1:1")
+                .setTerm(1)
+                .setLastLogTerm(1)
+                .setLastLogIndex(1)
+                .setPreVote(false)
+                .build();
+    }
+
+    @Test
+    void nodesOfTheClusterAnswerEachOther() throws Exception {
+        try (Network client = new Network(NODE)) {
+            assertEquals(7, ((ErrorResponse) ask(client, PING)).getErrorCode());
+            assertEquals(7, ((ErrorResponse) ask(client, vote("127.0.0.1:5"))).getErrorCode());
+        }
+    }
+
+    @Test
+    void whoWaitsForASilentNodeIsToldThatItWasGivenUp() throws Exception {
+        listener.registerProcessor(new RpcProcessor<Message>() {
+            @Override
+            public void handleRequest(RpcContext context, Message request) {}
+
+            @Override
+            public String interest() {
+                return TimeoutNowRequest.class.getName();
+            }
+        });
+        TimeoutNowRequest request = TimeoutNowRequest.newBuilder()
+                .setGroupId("data")
+                .setServerId("127.0.0.1:5")
+                .setPeerId("127.0.0.1:1")
+                .setTerm(1)
+                .build();
+        try (Network client = new Network(NODE)) {
+            CompletableFuture<Message> answer = begin(client, request);
+            client.disconnect(at);
+            assertThrows(ExecutionException.class, answer::get);
+            assertEquals(7, ((ErrorResponse) ask(client, PING)).getErrorCode(), "over another connection");
+        }
+    }
+
+    /** Counts the writes that it is asked for, one after the other. */
+    private static class Counting implements RpcProcessor<BytesValue> {
+        private final AtomicInteger writes = new AtomicInteger();
+        private final ExecutorService thread = Executors.newSingleThreadExecutor(Network.threads("counting"));
+
+        @Override
+        public void handleRequest(RpcContext context, BytesValue request) {
+            int unused = writes.incrementAndGet();
+            context.sendResponse(BytesValue.of(request.getValue()));
+        }
+
+        @Override
+        public String interest() {
+            return BytesValue.class.getName();
+        }
+
+        @Override
+        public Executor executor() {
+            return thread;
+        }
+    }
+
+    /** What was sent while the line was down would overwrite what others have written since. */
+    @Test
+    void whatNobodyWaitsForAnyMoreIsNotCarriedOut() throws Exception {
+        Counting counting = new Counting();
+        listener.registerProcessor(counting);
+        BytesValue write = BytesValue.of(ByteString.copyFromUtf8("a"));
+        try (TestLine line = new TestLine(at);
+                Network client = new Network(NODE)) {
+            assertEquals(
+                    write, begin(client, line.near(), write, PATIENCE_MILLIS).get());
+            line.fail(true);
+            CompletableFuture<Message> late = begin(client, line.near(), write, 50);
+            assertThrows(ExecutionException.class, late::get);
+            line.fail(false);
+            TestNodes.until(() -> client.link(line.near()).answers()); // what was asked too late, with a refusal
+            assertEquals(
+                    write, begin(client, line.near(), write, PATIENCE_MILLIS).get());
+            assertEquals(2, counting.writes.get());
+        }
+    }
+
+    /** What it says may have expired. */
+    @Test
+    void anAnswerThatWasLongOnItsWayIsTold() throws Exception {
+        BytesValue write = BytesValue.of(ByteString.copyFromUtf8("a"));
+        CountDownLatch answered = new CountDownLatch(1);
+        try (TestLine line = new TestLine(at);
+                Network client = new Network(NODE)) {
+            listener.registerProcessor(new Counting() {
+                @Override
+                public void handleRequest(RpcContext context, BytesValue request) {
+                    line.fail(true);
+                    super.handleRequest(context, request);
+                    answered.countDown();
+                }
+            });
+            long begun = System.nanoTime();
+            client.link(line.near()).ready().get();
+            // The client may believe the clock of the other end to be behind by as much.
+            long connecting = System.nanoTime() - begun;
+            CompletableFuture<Message> late = new CompletableFuture<>();
+            client.call(line.near(), write, PATIENCE_MILLIS, completing(late));
+            answered.await();
+            long held = TimeUnit.MILLISECONDS.toNanos(Link.LEEWAY_MILLIS + 1) + connecting;
+            assertThrows(TimeoutException.class, () -> late.get(held, TimeUnit.NANOSECONDS));
+            line.fail(false);
+            Throwable failure = assertThrows(ExecutionException.class, late::get);
+            assertEquals(LateException.class, failure.getCause().getClass());
+        }
+    }
+
+    /** The system sends what it has taken though the connection is closed. */
+    @Test
+    void whoGivesUpANodeHearsOfItWhenNothingIsCarriedOutAnyMore() throws Exception {
+        Counting counting = new Counting();
+        listener.registerProcessor(counting);
+        try (TestLine line = new TestLine(at);
+                Network client = new Network(NODE)) {
+            Message write = BytesValue.of(ByteString.copyFromUtf8("a"));
+            assertEquals(
+                    write, begin(client, line.near(), write, PATIENCE_MILLIS).get());
+            line.fail(true);
+            CompletableFuture<Message> late = begin(client, line.near(), write, 500);
+            client.disconnect(line.near());
+            assertThrows(ExecutionException.class, late::get);
+            line.fail(false);
+            assertEquals(write, ask(client, write), "over another line");
+            assertEquals(2, counting.writes.get());
+        }
+    }
+
+    /** A node that was paused takes what came meanwhile, though nobody waits for it any more. */
+    @Test
+    @Timeout(60)
+    void aConnectionEndsThatWasGivenUpBeforeItCameUp() throws Exception {
+        Endpoint paused = new Endpoint("127.0.0.1", freePort());
+        CountDownLatch ended = new CountDownLatch(1);
+        Channel unusedChannel = server.listen(paused, () -> new ChannelInboundHandlerAdapter() {
+            @Override
+            public void channelInactive(ChannelHandlerContext context) {
+                ended.countDown();
+            }
+        });
+        try (Network client = new Network(NODE)) {
+            Link unused = client.link(paused);
+            client.disconnect(paused);
+            ended.await();
+        }
+    }
+
+    /** Entries are appended one after the other, which takes long on a slow disk, also when their sender is gone. */
+    @Test
+    void whoAppendsEntriesHoldsNobodyUp() throws Exception {
+        CountDownLatch appending = new CountDownLatch(1);
+        CountDownLatch answered = new CountDownLatch(1);
+        listener.registerProcessor(new RpcProcessor<Message>() {
+            @Override
+            public void handleRequest(RpcContext context, Message request) {
+                appending.countDown();
+                try {
+                    answered.await();
+                } catch (InterruptedException e) {
+                    Thread.currentThread().interrupt();
+                }
+            }
+
+            @Override
+            public String interest() {
+                return AppendEntriesRequest.class.getName();
+            }
+        });
+        AppendEntriesRequest entries = AppendEntriesRequest.newBuilder()
+                .setGroupId("data")
+                .setServerId("127.0.0.1:5")
+                .setPeerId("127.0.0.1:1")
+                .setTerm(1)
+                .setPrevLogTerm(1)
+                .setPrevLogIndex(1)
+                .setCommittedIndex(1)
+                .build();
+        try (Network first = new Network(NODE)) {
+            CompletableFuture<Message> unused = begin(first, entries);
+            appending.await();
+            assertEquals(7, ((ErrorResponse) ask(first, PING)).getErrorCode());
+        }
+        try (Network second = new Network(NODE);
+                Network third = new Network(NODE)) {
+            assertEquals(7, ((ErrorResponse) ask(second, PING)).getErrorCode());
+            assertEquals(7, ((ErrorResponse) ask(third, PING)).getErrorCode());
+        } finally {
+            answered.countDown();
+        }
+    }
+
+    /** As after a long absence, when all shards on a node are out of date. */
+    @Test
+    void whoGetsTheDataOfManyGroupsGoesOnToAnswer() throws Exception {
+        CountDownLatch copied = new CountDownLatch(1);
+        listener.registerProcessor(new RpcProcessor<Message>() {
+            @Override
+            public void handleRequest(RpcContext context, Message request) {
+                try {
+                    copied.await();
+                } catch (InterruptedException e) {
+                    Thread.currentThread().interrupt();
+                }
+            }
+
+            @Override
+            public String interest() {
+                return InstallSnapshotRequest.class.getName();
+            }
+        });
+        InstallSnapshotRequest snapshot = InstallSnapshotRequest.newBuilder()
+                .setGroupId("data")
+                .setServerId("127.0.0.1:5")
+                .setPeerId("127.0.0.1:1")
+                .setTerm(1)
+                .setMeta(SnapshotMeta.newBuilder().setLastIncludedIndex(1).setLastIncludedTerm(1))
+                .setUri("remote://127.0.0.1:5/1")
+                .build();
+        try (Network client = new Network(NODE)) {
+            for (int group = 0; group < 10; group++) {
+                CompletableFuture<Message> unused = begin(client, snapshot);
+            }
+            assertEquals(7, ((ErrorResponse) ask(client, PING)).getErrorCode());
+        } finally {
+            copied.countDown();
+        }
+    }
+
+    /** As while the name server is down. */
+    @Test
+    void aNameThatIsLookedUpForLongHoldsNobodyUp(@TempDir Path directory) throws Exception {
+        Path hosts = directory.resolve("hosts");
+        Process made = new ProcessBuilder("mkfifo", hosts.toString()).start();
+        assertEquals(0, made.waitFor());
+        Outcome child = ChildJvm.run(List.of(
+                ChildJvm.thisJava().resolve("bin/java").toString(),
+                "-Djdk.net.hosts.file=" + hosts, // which nobody writes, so that each name is waited for
+                "-cp",
+                System.getProperty("java.class.path"),
+                LookingUp.class.getName()));
+        assertEquals("connected", child.out().strip(), child.err());
+    }
+
+    /** What the other Java process does. */
+    static final class LookingUp {
+
+        private LookingUp() {}
+
+        public static void main(String[] arguments) throws Exception {
+            Endpoint other = new Endpoint("127.0.0.1", freePort());
+            try (Network network = new Network(NODE)) {
+                Channel unused = network.listen(other, ChannelInboundHandlerAdapter::new);
+                for (int node = 1; node <= 4; node++) {
+                    Link waiting = network.link(new Endpoint("node" + node + ".example", 7380));
+                    assertFalse(waiting.isUp());
+                }
+                Channel connected = network.link(other).ready().get();
+                System.out.println(connected.isActive() ? "connected" : "lost");
+            }
+            System.exit(0);
+        }
+    }
+
+    @Test
+    void nobodyVotesInTheNameOfAnother() throws Exception {
+        try (Network client = new Network(AUTHORITY.issue("elsewhere.example"))) {
+            assertEquals(7, ((ErrorResponse) ask(client, vote("elsewhere.example:5"))).getErrorCode());
+            assertThrows(ExecutionException.class, () -> ask(client, vote("127.0.0.1:5")));
+        }
+    }
+
+    @Test
+    void nobodyVotesForANodeThatMayHaveForgottenSomething() throws Exception {
+        try (Network client = new Network(NODE)) {
+            Message answer = ask(client, vote("127.0.0.1:6"));
+            assertEquals(RaftError.EPERM.getNumber(), ((ErrorResponse) answer).getErrorCode());
+        }
+    }
+
+    @Test
+    void whoIsOfAnotherEpochIsRefusedAndStaysConnected() throws Exception {
+        CompletableFuture<Struct> begun = new CompletableFuture<>();
+        Control control = new Control(server);
+        control.serve(Recovery.BEGIN, request -> begun);
+        listener.registerProcessor(control);
+        try (Network client = new Network(NODE)) {
+            CompletableFuture<Struct> answer = new Control(client).ask(at, Recovery.BEGIN, Fields.of());
+            assertEquals(7, ((ErrorResponse) ask(client, vote("127.0.0.1:5"))).getErrorCode());
+            server.renew(AUTHORITY.issue("127.0.0.1", 1));
+            assertEquals(
+                    RaftError.EPERM.getNumber(), ((ErrorResponse) ask(client, vote("127.0.0.1:5"))).getErrorCode());
+            begun.complete(Fields.of("last", 3));
+            assertEquals(3, Fields.number(answer.get(), "last"));
+        }
+    }
+
+    @Test
+    void nodesMayHaveAddressesOfIpv6() throws Exception {
+        assumeTrue(NetworkInterface.getByInetAddress(InetAddress.getByName("::1")) != null, "this machine has none");
+        close();
+        PeerId self = NodeFile.address("[::1]:" + at.getPort());
+        Identity node = AUTHORITY.issue(self.getIp());
+        server = new Network(node);
+        server.introduced(self.getEndpoint());
+        listener = new Listener(server, self.getEndpoint());
+        listener.registerProcessor(new Answering(RequestVoteRequest.class.getName()));
+        listener.init(null);
+        try (Network client = new Network(node)) {
+            Message answer = begin(client, self.getEndpoint(), vote(self.toString()), PATIENCE_MILLIS)
+                    .get();
+            assertEquals(7, ((ErrorResponse) answer).getErrorCode());
+        }
+    }
+
+    @Test
+    void aCertificateOfAnotherAuthorityIsOfNoUse() throws Exception {
+        Identity stranger = Authority.create().issue("127.0.0.1");
+        Identity trusting = new Identity(stranger.certificate(), stranger.key(), NODE.authority());
+        try (Network client = new Network(trusting)) {
+            assertThrows(Exception.class, () -> ask(client, PING));
+        }
+        Identity doubting = new Identity(NODE.certificate(), NODE.key(), stranger.authority());
+        try (Network client = new Network(doubting)) {
+            assertThrows(ExecutionException.class, () -> ask(client, PING));
+        }
+    }
+
+    @Test
+    void aServerWithTheNameOfAnotherIsNotTrusted() throws Exception {
+        close();
+        listen(AUTHORITY.issue("elsewhere.example"));
+        try (Network client = new Network(NODE)) {
+            CompletableFuture<?> ready = client.link(at).ready();
+            assertThrows(CompletionException.class, ready::join);
+        }
+    }
+
+    @Test
+    void whoHasASecretAloneMayOnlyJoin() throws Exception {
+        PeerId self = new PeerId("127.0.0.1", at.getPort());
+        Invitation invitation = Invitation.of(AUTHORITY, self, "", Instant.now());
+        Control control = new Control(server);
+        for (String served : List.of(Control.JOIN, Membership.REMOVE)) {
+            control.serve(served, CompletableFuture::completedFuture);
+        }
+        listener.registerProcessor(control);
+        try (Network client =
+                new Network(null, Invitation.parse(invitation.toString()).forClient())) {
+            Control asking = new Control(client);
+            assertEquals(
+                    "x",
+                    Fields.text(
+                            asking.ask(at, Control.JOIN, Fields.of("a", "x")).get(), "a"));
+            assertThrows(ExecutionException.class, () -> asking.ask(at, Membership.REMOVE, Fields.of())
+                    .get());
+            assertThrows(Exception.class, () -> ask(client, PING));
+        }
+        Invitation elsewhere = Invitation.of(Authority.create(), self, "", Instant.now());
+        try (Network client = new Network(null, elsewhere.forClient())) {
+            assertThrows(
+                    ExecutionException.class,
+                    () -> new Control(client).ask(at, Control.JOIN, Fields.of()).get());
+        }
+    }
+
+    /** That certificate is no secret, and a new node would give its own to whoever sends it along. */
+    @Test
+    void aServerIsNotTrustedForTheCertificateOfTheAuthorityAlone() throws Exception {
+        close();
+        Identity stranger = Authority.create().issue("127.0.0.1");
+        listen(new Identity(stranger.certificate(), stranger.key(), NODE.authority()));
+        Invitation invitation = Invitation.of(AUTHORITY, new PeerId("127.0.0.1", at.getPort()), "", Instant.now());
+        try (Network client = new Network(null, invitation.forClient())) {
+            CompletableFuture<?> ready = client.link(at).ready();
+            assertThrows(CompletionException.class, ready::join);
+        }
+    }
+
+    @Test
+    void aSecretIsGoodForADay() {
+        PeerId self = new PeerId("127.0.0.1", 1);
+        Instant now = Instant.now();
+        byte[] secret = Invitation.of(AUTHORITY, self, "10.0.0.1:2:3", now).secret();
+        assertEquals("10.0.0.1:2:3", Invitation.check(secret, AUTHORITY, now.plus(Duration.ofHours(23))));
+        assertThrows(
+                IllegalArgumentException.class,
+                () -> Invitation.check(secret, AUTHORITY, now.plus(Duration.ofHours(25))));
+        assertThrows(IllegalArgumentException.class, () -> Invitation.check(secret, Authority.create(), now));
+        for (int i = 0; i < secret.length; i++) {
+            byte[] changed = secret.clone();
+            changed[i]++;
+            assertThrows(IllegalArgumentException.class, () -> Invitation.check(changed, AUTHORITY, now));
+        }
+    }
+
+    @Test
+    void otherMessagesAreNotEvenWritten() throws Exception {
+        try (Network client = new Network(NODE)) {
+            // A call that has to wait for the version check of a new connection fails through its callback.
+            Exception failure = assertThrows(Exception.class, () -> ask(client, BoolValue.of(true)));
+            Throwable cause = failure instanceof ExecutionException ? failure.getCause() : failure;
+            assertEquals(IllegalArgumentException.class, cause.getClass());
+        }
+    }
+}

@@ -1,0 +1,291 @@
+package io.stave.server.cluster;
+
+import static java.nio.charset.StandardCharsets.US_ASCII;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import com.alipay.sofa.jraft.entity.PeerId;
+import com.google.protobuf.Struct;
+import io.stave.server.cluster.ClusterClient.Loss;
+import io.stave.server.cluster.control.Recovery;
+import io.stave.server.cluster.node.NodeFile;
+import io.stave.server.cluster.route.LocalShard;
+import io.stave.server.cluster.route.Regions;
+import io.stave.server.cluster.wire.Control;
+import io.stave.server.cluster.wire.Fields;
+import io.stave.server.service.Command.Add;
+import io.stave.server.service.Command.Put;
+import io.stave.server.service.KeyValueService.Consistency;
+import io.stave.server.service.MemberState;
+import io.stave.server.service.ServiceException;
+import io.stave.server.service.ShardInfo;
+import io.stave.server.service.Value;
+import java.io.IOException;
+import java.util.Collection;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+
+/** Nodes in two regions, of which one votes: 0 and 1 are in one, the others in the other. */
+@Timeout(600)
+class RegionsTest extends TestNodes {
+
+    /** Clocks that differ by less count as equal. */
+    private static final int CLOCKS_DIFFER_MILLIS = 250;
+
+    private boolean othersAreNowhere;
+
+    @AfterEach
+    void beSomewhere() {
+        othersAreNowhere = false;
+    }
+
+    @Override
+    String region(int node) {
+        return node < 2 ? "us" : othersAreNowhere ? "" : "eu";
+    }
+
+    private String address(int node) {
+        return nodes.get(node).member().self().getEndpoint().toString();
+    }
+
+    /** Whether these nodes vote, and the others have the data alone, as all of them know. */
+    private boolean vote(Integer... voters) {
+        List<Integer> wanted = List.of(voters);
+        return nodes.stream()
+                .allMatch(node -> node.members().size() == nodes.size()
+                        && IntStream.range(0, nodes.size()).allMatch(other -> node.members().stream()
+                                .filter(member -> member.node().equals(address(other)))
+                                .allMatch(member -> member.votes() == wanted.contains(other))));
+    }
+
+    /** A node is out of the group when the leader fails that has begun to change whether it votes. */
+    private void leaveGroup(ReplicatedStore node) {
+        PeerId member = node.member().self();
+        ReplicatedStore leader = leader();
+        leader.member().remove(member).join();
+        Regions regions = Regions.decode(leader.member().replica().get(Regions.KEY));
+        run(0, new Put(Regions.KEY, regions.changing(member.toString()).encode()));
+    }
+
+    private static String text(Value value) {
+        return value == null ? null : new String(value.bytes(), US_ASCII);
+    }
+
+    @Test
+    @Tag("long")
+    void writesNeedThePrimaryRegionAloneAndTheOtherReadsItsOwnData() throws Exception {
+        beginAnew();
+        join();
+        join();
+        join();
+        until(() -> vote(0, 1));
+        for (int i = 1; i <= 20; i++) {
+            assertEquals(i, once(i, new Add(key("counter"), 1)));
+        }
+        ReplicatedStore far = nodes.get(3);
+        leaveGroup(far);
+        until(() -> vote(0, 1));
+        until(() -> "20".equals(text(far.get(key("counter"), Consistency.ONE).join())));
+        assertEquals("20", text(far.get(key("counter"), Consistency.QUORUM).join()));
+        assertEquals(2, far.replicas(Consistency.QUORUM));
+        assertEquals(4, far.replicas(Consistency.ALL));
+
+        try (ClusterClient client = new ClusterClient(directory.resolve("node3"))) {
+            assertThrows(ServiceException.class, () -> client.primary("mars"));
+            AtomicBoolean over = new AtomicBoolean();
+            CompletableFuture<Long> counting = CompletableFuture.supplyAsync(() -> {
+                long sum = 20;
+                while (!over.get()) {
+                    assertEquals(++sum, run((int) sum, new Add(key("counter"), 1)));
+                }
+                return sum;
+            });
+            insist(() -> client.primary("eu"));
+            until(() -> vote(2, 3) || counting.isDone());
+            over.set(true);
+            long sum = counting.join();
+            until(() -> client.members().stream().filter(MemberState::leads).count() == 1);
+            nodes.get(0).close();
+            nodes.get(1).close();
+            assertEquals(sum + 1, run(2, new Add(key("counter"), 1)));
+        }
+    }
+
+    /** The time passes after which a leader counts as lost. */
+    private void loseLeader() {
+        until(() -> {
+            nanosAhead += 1_000_000_000;
+            return nodes.stream()
+                    .allMatch(node -> node.shards().home().contact().isLost());
+        });
+    }
+
+    /** Has the nodes of the other region go on alone; returns what they have lost. */
+    private Loss recover() throws IOException {
+        try (ClusterClient client = new ClusterClient(directory.resolve("node3"))) {
+            assertThrows(ServiceException.class, () -> client.recover(true), "a node leads");
+            List<ReplicatedStore> lost = List.copyOf(nodes.subList(0, 2));
+            nodes.subList(0, 2).clear();
+            lost.forEach(ReplicatedStore::close);
+            loseLeader();
+            assertEquals(2, client.recover(false).lost().size());
+            // Somebody has tried it before, and one node has not heard of it.
+            PeerId self = nodes.get(1).member().self();
+            List<PeerId> left = List.of(nodes.get(0).member().self(), self);
+            Struct begun = new Control(nodes.get(0).network())
+                    .ask(self.getEndpoint(), Recovery.BEGIN, Fields.of("epoch", 1, "members", NodeFile.names(left)))
+                    .join();
+            assertTrue(begun.containsFields("last"));
+            Loss loss = client.recover(true);
+            until(() -> client.members().stream().anyMatch(MemberState::leads));
+            awaitReady(nodes);
+            return loss;
+        }
+    }
+
+    private long version(String name) {
+        return nodes.get(0).get(key(name), Consistency.QUORUM).join().version();
+    }
+
+    @Test
+    @Tag("long")
+    void theOtherRegionGoesOnAndTheLostOneStaysOut() throws Exception {
+        beginAnew();
+        join();
+        join();
+        join();
+        until(() -> vote(0, 1));
+        for (int i = 1; i <= 20; i++) {
+            assertEquals(i, once(i, new Add(key("counter"), 1)));
+        }
+        run(0, new Add(key("other"), 1));
+        assertEquals(4, nodes.get(0).replicas(4, 60_000).join());
+        long before = version("other");
+
+        Loss loss = recover();
+        assertEquals(0, loss.missing());
+        assertEquals(21, once(0, new Add(key("counter"), 1)));
+        assertEquals(before, version("other"));
+        assertTrue(version("counter") > before + (1L << 40), "the lost nodes may have given the next ones");
+        until(() -> vote(0, 1)); // which are those that are left
+        assertEquals(22, once(1, new Add(key("counter"), 1)));
+        // Else a node far away could not come in any more.
+        until(() -> nodes.stream().noneMatch(node -> node.member().triesToLead()));
+
+        List<ReplicatedStore> lost = List.of(open(0), open(1));
+        try {
+            until(() -> lost.stream()
+                    .allMatch(node -> node.health().problems().toString().contains("has gone on without this node")));
+            for (ReplicatedStore node : lost) {
+                assertThrows(CompletionException.class, () -> node.get(key("counter"), Consistency.ONE)
+                        .join());
+            }
+        } finally {
+            lost.forEach(ReplicatedStore::close);
+        }
+        assertThrows(ServiceException.class, () -> open(0));
+        assertEquals(23, once(0, new Add(key("counter"), 1)));
+        for (ReplicatedStore node : nodes) {
+            assertEquals("23", text(node.get(key("counter"), Consistency.QUORUM).join()));
+        }
+        nodes.get(1).close();
+        nodes.set(1, open(3));
+        until(() -> nodes.get(1).health().ready());
+        assertEquals(24, once(1, new Add(key("counter"), 1)));
+    }
+
+    @Test
+    @Tag("long")
+    void aNodeGoesOnWithoutTheMajority() throws Exception {
+        beginAnew();
+        othersAreNowhere = true;
+        join();
+        join();
+        until(() -> vote(0, 1, 2));
+        assertEquals(1, once(0, new Add(key("counter"), 1)));
+        assertEquals(3, nodes.get(0).replicas(3, 60_000).join());
+        nodes.remove(0).close();
+        nodes.remove(0).close();
+        loseLeader();
+        try (ClusterClient client = new ClusterClient(directory.resolve("node2"))) {
+            assertEquals(2, client.recover(true).lost().size());
+        }
+        until(() -> vote(0));
+        awaitReady(nodes);
+        assertEquals(2, once(0, new Add(key("counter"), 1)));
+    }
+
+    @Test
+    @Tag("long")
+    void shardsGoOnInTheOtherRegion() throws Exception {
+        beginAnew();
+        join();
+        join();
+        join();
+        until(() -> vote(0, 1));
+        divide(2);
+        until(() -> isSettled(List.of(0, 1), List.of(2, 3)));
+        // A replica that was given up answers reads at 'one' until its node has noticed that.
+        until(() -> replicasInUse(2) + replicasInUse(3) == 2);
+        long now = nodes.get(0).now();
+        long before = now - CLOCKS_DIFFER_MILLIS;
+        for (int i = 0; i < 20; i++) {
+            assertEquals(1, once(i, new Add(key("counter" + i), 1)));
+        }
+        // The time of day that a log has may be behind, and more so after a change of its leader.
+        until(() -> once(0, new Add(key("later"), 1)) > 0 && latestInShards() >= now);
+        assertEquals(3, nodes.get(0).replicas(3, 60_000).join());
+        for (int i = 0; i < 20; i++) {
+            ReplicatedStore far = nodes.get(2 + i % 2);
+            assertEquals("1", text(far.get(key("counter" + i), Consistency.ONE).join()));
+        }
+        Loss loss = recover();
+        assertTrue(loss.last() >= before, "the shards have them, and not the group of all nodes");
+        assertEquals(List.of(), loss.shards());
+        until(() -> isSettled(List.of(0, 1), List.of()));
+        for (int i = 0; i < 20; i++) {
+            assertEquals(2, once(i, new Add(key("counter" + i), 1)));
+            assertTrue(version("counter" + i) > 1L << 40);
+        }
+    }
+
+    private long replicasInUse(int node) {
+        Collection<LocalShard> here = nodes.get(node).shards().here();
+        return here.stream().filter(LocalShard::isMember).count();
+    }
+
+    /** The time of day of the last write to a shard, as the first node has it. */
+    private long latestInShards() {
+        return nodes.get(0).shards().here().stream()
+                .map(shard -> shard.replica().state())
+                .mapToLong(state -> state.timeOfDay(state.time()))
+                .max()
+                .orElse(0);
+    }
+
+    /** Whether each shard has a voter on each of some nodes, and the data on one of the others. */
+    private boolean isSettled(List<Integer> voters, List<Integer> others) {
+        List<String> voting = voters.stream().map(this::address).toList();
+        List<String> learning = others.stream().map(this::address).toList();
+        for (ShardInfo shard : nodes.get(0).shardList()) {
+            List<String> there = shard.nodes();
+            if (!shard.isLed()
+                    || shard.voters() != voting.size()
+                    || there.size() != shard.voters() + Math.min(1, learning.size())
+                    || !voting.containsAll(there.subList(0, shard.voters()))
+                    || !learning.containsAll(there.subList(shard.voters(), there.size()))) {
+                return false;
+            }
+        }
+        assertTrue(nodes.get(0).isDivided());
+        return true;
+    }
+}

@@ -1,0 +1,192 @@
+package io.stave.server.cluster;
+
+import static java.nio.charset.StandardCharsets.US_ASCII;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertNotNull;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import com.alipay.sofa.jraft.entity.LogId;
+import com.alipay.sofa.jraft.entity.PeerId;
+import com.alipay.sofa.jraft.util.Endpoint;
+import com.google.protobuf.Struct;
+import io.stave.server.cluster.control.Recovery;
+import io.stave.server.cluster.group.ClusterClock;
+import io.stave.server.cluster.group.Comparison.Result;
+import io.stave.server.cluster.group.GroupContext;
+import io.stave.server.cluster.route.ShardState;
+import io.stave.server.cluster.route.Shards;
+import io.stave.server.cluster.wire.Control;
+import io.stave.server.cluster.wire.Fields;
+import io.stave.server.cluster.wire.Link;
+import io.stave.server.service.Command;
+import io.stave.server.service.Command.Add;
+import io.stave.server.service.Command.Put;
+import io.stave.server.service.Command.SetExpiry;
+import io.stave.server.service.Condition;
+import io.stave.server.service.KeyValueService.Consistency;
+import io.stave.server.service.Result.Status;
+import io.stave.server.service.Slots;
+import io.stave.server.service.Transaction;
+import io.stave.server.service.Transaction.Outcome;
+import io.stave.server.service.Value;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+
+/** What a cluster of one node shows as well as a larger one. */
+@Timeout(600)
+class SingleNodeTest extends TestNodes {
+
+    private long put() throws Exception {
+        return nodes.get(0)
+                .execute(Transaction.of(new Put(key("k"), new byte[1])), Consistency.QUORUM)
+                .get(1, TimeUnit.MINUTES)
+                .result()
+                .version();
+    }
+
+    /** The engine brings it all again. */
+    @Test
+    void whatTheLogHasIsAppliedOnceHoweverOftenTheNodeStarts() throws Exception {
+        for (int sum = 1; sum <= 3; sum++) {
+            assertEquals(sum, run(0, new Add(key("counter"), 1)));
+            restart(0);
+        }
+    }
+
+    /** Those that were lost may have given the next ones, for locks that somebody still holds. */
+    @Test
+    void versionsRiseWhenTheClusterGoesOnWithoutNodes() throws Exception {
+        assertTrue(put() < 1L << 40);
+        String self = nodes.get(0).member().self().toString();
+        Struct begin = Fields.of("epoch", 1, "members", List.of(self), "lost", List.of("127.0.0.1:1:5"));
+        Struct begun = new Control(nodes.get(0).network())
+                .ask(nodes.get(0).member().self().getEndpoint(), Recovery.BEGIN, begin)
+                .get(1, TimeUnit.MINUTES);
+        assertTrue(begun.containsFields("last"));
+        assertTrue(put() > 1L << 40);
+    }
+
+    private static List<ShardState> led(int shard, long logTime) {
+        PeerId leader = new PeerId("127.0.0.2", 1);
+        return List.of(new ShardState(
+                shard,
+                leader,
+                true,
+                1,
+                List.of(),
+                List.of(),
+                new LogId(),
+                logTime,
+                0,
+                0,
+                0,
+                "",
+                false,
+                new Result(0, ""),
+                0));
+    }
+
+    /** Or a write that this node has taken alone would wait until another node leads. */
+    @Test
+    void aLeaderThatDoesNotSayWhatTimeItIsHadTheTimeOfDayWhenItAnswered() {
+        Endpoint node = new Endpoint("127.0.0.2", 1);
+        Shards shards = nodes.get(0).shards();
+        ClusterClock clock = shards.home().context().node().clock();
+        until(clock::isKnown);
+        long before = clock.millis();
+        shards.replicas(Map.of(node, led(8, 0)));
+        assertTrue(shards.logTime(8) > before - 10_000);
+        assertTrue(shards.logTime(8) < clock.millis() - 3_000, "a lock may have been taken since its last answer");
+        shards.replicas(Map.of(node, led(9, 5_000)));
+        assertEquals(5_000 - Link.LEEWAY_MILLIS, shards.logTime(9));
+    }
+
+    /** Or a write that this node takes alone would overwrite what the new shard has under lower versions. */
+    @Test
+    void whatAShardWritesAfterADivisionCountsOnlyWhenThisNodeKnowsOfThat() throws Exception {
+        beginAnew();
+        divide(1);
+        Shards shards = nodes.get(0).shards();
+        long known = shards.version(2);
+        PeerId leader = new PeerId("127.0.0.2", 1);
+        for (int slots : List.of(Slots.COUNT / 2, Slots.COUNT)) {
+            ShardState said = new ShardState(
+                    2,
+                    leader,
+                    true,
+                    1,
+                    List.of(),
+                    List.of(),
+                    new LogId(),
+                    1,
+                    known + 9_000,
+                    slots,
+                    0,
+                    "",
+                    false,
+                    new Result(0, ""),
+                    0);
+            shards.replicas(Map.of(leader.getEndpoint(), List.of(said)));
+            assertEquals(slots == Slots.COUNT, shards.version(2) >= known + 9_000);
+        }
+    }
+
+    private static final long HOUR = TimeUnit.HOURS.toMillis(1);
+
+    private void put(String key, long expiry) {
+        long unused = run(0, new Put(key(key), key.getBytes(US_ASCII), null, expiry, Condition.NONE, false));
+    }
+
+    private Value get(String key) {
+        return nodes.get(0).get(key(key), Consistency.QUORUM).join();
+    }
+
+    private long timeOfDayInLog() {
+        long ofLog = nodes.get(0).shards().logTime(GroupContext.HOME);
+        return nodes.get(0).member().replica().state().timeOfDay(ofLog);
+    }
+
+    private boolean expiresAt(String key, long expiry) {
+        Value value = get(key);
+        return value != null && Math.abs(value.expiry() - expiry) <= 1_500;
+    }
+
+    @Test
+    void lifetimesAreLeftAloneAndTimesOfDayAreFollowed() {
+        until(() -> nodes.get(0).takesHandOffs()); // Then all nodes are known to have this release.
+        // Another test may have let hours pass in the log, which notes that within a second.
+        until(() -> Math.abs(timeOfDayInLog() - System.currentTimeMillis()) < 1_000);
+        long now = System.currentTimeMillis();
+        put("hour", Command.in(HOUR));
+        put("noon", now + 3 * HOUR);
+        put("soon", Value.NEVER);
+        long unused = run(0, new SetExpiry(key("soon"), now + HOUR, SetExpiry.When.ALWAYS));
+        until(() -> expiresAt("noon", now + 3 * HOUR));
+
+        assertNotNull(get("soon"));
+        ahead = 2 * HOUR; // The clock was behind, and is right from now on.
+        until(() -> get("soon") == null);
+        until(() -> expiresAt("noon", now + 3 * HOUR));
+        assertNotNull(get("hour"));
+
+        ahead = -2 * HOUR; // Or it was ahead.
+        until(() -> expiresAt("noon", now + 3 * HOUR));
+        assertNotNull(get("hour"));
+        assertTrue(get("soon") == null, "what has expired stays so");
+        ahead = 0;
+    }
+
+    /** No entry of the log has said yet that time has gone on. */
+    @Test
+    void transactionsDoNotReadWhatHasExpiredThoughNobodyWrites() {
+        until(() -> nodes.get(0).takesHandOffs()); // Then lifetimes are in the log.
+        put("lock", Command.in(HOUR));
+        letPass(2);
+        Transaction read = Transaction.of(new Command.Get(key("lock")));
+        Outcome outcome = nodes.get(0).execute(read, Consistency.QUORUM).join();
+        assertEquals(Status.ABSENT, outcome.result().status());
+    }
+}

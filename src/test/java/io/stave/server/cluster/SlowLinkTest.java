@@ -1,0 +1,103 @@
+package io.stave.server.cluster;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import com.alipay.sofa.jraft.rpc.RpcContext;
+import com.alipay.sofa.jraft.rpc.RpcProcessor;
+import com.alipay.sofa.jraft.rpc.RpcRequests.AppendEntriesRequest;
+import com.alipay.sofa.jraft.util.Endpoint;
+import com.google.protobuf.ByteString;
+import com.google.protobuf.BytesValue;
+import com.google.protobuf.Message;
+import io.stave.server.cluster.wire.Authority;
+import io.stave.server.cluster.wire.Identity;
+import io.stave.server.cluster.wire.LateException;
+import io.stave.server.cluster.wire.Listener;
+import io.stave.server.cluster.wire.Network;
+import java.util.concurrent.CompletableFuture;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+
+/** Large messages on a link of 0.8 Mbit/s, where they take longer than their timeout. */
+class SlowLinkTest {
+
+    private static final Identity NODE = Authority.create().issue("127.0.0.1");
+    private static final ByteString LARGE = ByteString.copyFrom(new byte[450_000]);
+    private static final int TIMEOUT_MILLIS = 2_500;
+
+    private static final AppendEntriesRequest HEARTBEAT = AppendEntriesRequest.newBuilder()
+            .setGroupId("data")
+            .setServerId("127.0.0.1:5")
+            .setPeerId("127.0.0.1:1")
+            .setTerm(1)
+            .setPrevLogTerm(1)
+            .setPrevLogIndex(1)
+            .setCommittedIndex(1)
+            .build();
+
+    private Network server;
+    private Network client;
+    private Listener listener;
+    private TestLine line;
+
+    private record Replying(String interest, Message reply) implements RpcProcessor<Message> {
+        @Override
+        public void handleRequest(RpcContext context, Message request) {
+            context.sendResponse(reply);
+        }
+    }
+
+    @BeforeEach
+    void connect() throws Exception {
+        Endpoint at = new Endpoint("127.0.0.1", NetworkTest.freePort());
+        server = new Network(NODE);
+        client = new Network(NODE);
+        listener = new Listener(server, at);
+        listener.registerProcessor(new Replying(AppendEntriesRequest.class.getName(), HEARTBEAT));
+        listener.registerProcessor(new Replying(BytesValue.class.getName(), BytesValue.of(LARGE)));
+        listener.init(null);
+        line = new TestLine(at);
+        client.link(line.near()).ready().get();
+        client.dataLink(line.near()).ready().get();
+        line.throttle(100_000);
+    }
+
+    @AfterEach
+    void close() {
+        line.close();
+        listener.shutdown();
+        client.close();
+        server.close();
+    }
+
+    private CompletableFuture<Message> call(Message request) {
+        CompletableFuture<Message> reply = new CompletableFuture<>();
+        client.call(line.near(), request, TIMEOUT_MILLIS, LateException.allowed((answer, failure) -> {
+            boolean unused = answer == null ? reply.completeExceptionally(failure) : reply.complete(answer);
+        }));
+        return reply;
+    }
+
+    @Test
+    void heartbeatOvertakesEntriesWhichArriveInTheEnd() throws Exception {
+        assertEquals("", client.slowLinks());
+        CompletableFuture<Message> entries =
+                call(HEARTBEAT.toBuilder().setData(LARGE).build());
+        assertEquals(HEARTBEAT, call(HEARTBEAT).get());
+        assertFalse(entries.isDone());
+        assertEquals(HEARTBEAT, entries.get());
+        assertTrue(client.slowLinks().startsWith("slow link to " + line.near()), client.slowLinks());
+    }
+
+    @Test
+    void largeReplyOutlastsItsTimeout() throws Exception {
+        CompletableFuture<Message> read = call(BytesValue.of(ByteString.copyFromUtf8("a read of large values")));
+        assertEquals(HEARTBEAT, call(HEARTBEAT).get());
+        assertFalse(read.isDone());
+        assertEquals(BytesValue.of(LARGE), read.get());
+        assertTrue(client.slowLinks().startsWith("slow link from " + line.near()), client.slowLinks());
+    }
+}

@@ -1,0 +1,97 @@
+package io.stave.server.cluster;
+
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import com.alipay.sofa.jraft.Node;
+import com.alipay.sofa.jraft.NodeManager;
+import io.stave.server.cluster.node.NodeDirectory;
+import io.stave.server.service.Command.Add;
+import io.stave.server.service.Command.Put;
+import io.stave.server.service.Key;
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.DirectoryStream;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
+import java.util.concurrent.CompletableFuture;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+
+/** Copies of the data that take the place of the log. */
+class SnapshotsTest extends TestNodes {
+
+    /** Has a node take one; returns whether it has. It may set the margin back at any time. */
+    static boolean snapshot(ReplicatedStore node) {
+        Node engine = NodeManager.getInstance().get("data", node.member().self());
+        engine.getOptions().setSnapshotLogIndexMargin(0);
+        CompletableFuture<Boolean> answer = new CompletableFuture<>();
+        engine.snapshot(status -> answer.complete(status.isOk()));
+        return answer.join();
+    }
+
+    /** A backup had verified the segment before. Who got it would never start again. */
+    @Test
+    void noSnapshotIsMadeOfADamagedSegment() throws Exception {
+        beginAnew();
+        byte[] value = "what a disk is going to change".getBytes(StandardCharsets.US_ASCII);
+        run(0, new Put(key("k"), value));
+        nodes.get(0).member().files().copyTo(directory.resolve("backup"));
+        assertTrue(damage(value), "the value is in a segment");
+        assertFalse(snapshot(nodes.get(0)));
+        assertTrue(nodes.get(0).members().get(0).problem().contains("damaged"));
+    }
+
+    /** Changes the first byte of a value in the files of the backup, which it shares with the node. */
+    private boolean damage(byte[] value) throws IOException {
+        try (DirectoryStream<Path> segments = Files.newDirectoryStream(directory.resolve("backup"), "*.seg")) {
+            for (Path segment : segments) {
+                byte[] bytes = Files.readAllBytes(segment);
+                int place = new String(bytes, StandardCharsets.ISO_8859_1)
+                        .indexOf(new String(value, StandardCharsets.ISO_8859_1));
+                if (place >= 0) {
+                    bytes[place]++;
+                    Files.write(segment, bytes, StandardOpenOption.WRITE);
+                    return true;
+                }
+            }
+        }
+        return false;
+    }
+
+    @Test
+    void whatACrashHasLeftOfTheDataBeforeASnapshotIsDeleted() throws Exception {
+        beginAnew();
+        Path old = Files.createDirectory(
+                NodeDirectory.of(directory.resolve("node0")).resolve("data.old"));
+        restart(0);
+        assertFalse(Files.exists(old));
+    }
+
+    /** Its data is another store by then than the one that it has copied before. */
+    @Test
+    @Tag("long")
+    void aNodeThatHasTakenOverACopyMakesCopiesAgain() throws Exception {
+        beginAnew();
+        Key counter = key("counter");
+        join();
+        join();
+        run(0, new Add(counter, 1));
+        until(() -> snapshot(nodes.get(2)));
+        nodes.get(2).checkpoint().join();
+        nodes.get(2).close();
+        for (int i = 0; i < 2; i++) {
+            // The second one cuts off the log before the first.
+            run(0, new Add(counter, 1));
+            until(() -> snapshot(nodes.get(0)));
+            until(() -> snapshot(nodes.get(1)));
+        }
+        nodes.set(2, open(2));
+        until(() -> nodes.get(2).health().ready());
+        assertTrue(nodes.get(2).member().replica().applied() > 0);
+        run(0, new Add(counter, 1));
+        until(() -> snapshot(nodes.get(2)));
+        nodes.get(2).checkpoint().join();
+    }
+}

@@ -1,0 +1,282 @@
+package io.stave.server.cluster;
+
+import static java.nio.charset.StandardCharsets.US_ASCII;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.stave.server.cluster.group.GroupContext;
+import io.stave.server.cluster.machine.Machine;
+import io.stave.server.cluster.route.ShardMap.Part;
+import io.stave.server.service.Command;
+import io.stave.server.service.Key;
+import io.stave.server.service.KeyValueService;
+import io.stave.server.service.KeyValueService.Consistency;
+import io.stave.server.service.Namespace;
+import io.stave.server.service.Result;
+import io.stave.server.service.ServiceException;
+import io.stave.server.service.Transaction;
+import io.stave.server.service.Transaction.Idempotency;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.List;
+import java.util.Map;
+import java.util.UUID;
+import java.util.concurrent.TimeUnit;
+import java.util.function.BooleanSupplier;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.TestInstance;
+import org.junit.jupiter.api.extension.RegisterExtension;
+import org.junit.jupiter.api.extension.TestExecutionExceptionHandler;
+import org.junit.jupiter.api.io.TempDir;
+
+/**
+ * The nodes of a cluster in one process, one at first. The tests of a class share them: each leaves all of them open
+ * and well, and uses keys of its own. A test that cannot do so calls {@link #beginAnew} first.
+ */
+@TestInstance(TestInstance.Lifecycle.PER_CLASS)
+public abstract class TestNodes {
+
+    private Path place;
+
+    /** Where the nodes have their data, in {@code node0} and so on. */
+    public Path directory;
+
+    public final List<ReplicatedStore> nodes = new ArrayList<>();
+    String invitation;
+    private boolean isNew;
+    private boolean isSpent;
+
+    /** By how much the clocks of all nodes are ahead. */
+    volatile long ahead;
+
+    /** Likewise the monotonic ones, in nanoseconds. */
+    public volatile long nanosAhead;
+
+    /** What a test leaves that fails is of no use to the next one. */
+    @RegisterExtension
+    final TestExecutionExceptionHandler failures = (context, failure) -> {
+        isSpent = true;
+        throw failure;
+    };
+
+    @BeforeAll
+    void begin(@TempDir Path place) {
+        this.place = place;
+    }
+
+    @BeforeEach
+    void foundOrAwait() throws Exception {
+        isNew = nodes.isEmpty();
+        if (isNew) {
+            found();
+        } else {
+            awaitReady(nodes);
+        }
+    }
+
+    private void found() throws Exception {
+        directory = Files.createTempDirectory(place, "cluster");
+        ahead = 0;
+        nanosAhead = 0;
+        invitation = Founding.found(directory.resolve("node0"), "127.0.0.1:" + NetworkTest.freePort());
+        nodes.add(open(0));
+    }
+
+    /** Has a cluster of one new node for this test alone. */
+    void beginAnew() throws Exception {
+        if (!isNew) {
+            close();
+            found();
+        }
+        isSpent = true;
+    }
+
+    /** Where a node is; nowhere unless a test has several regions. */
+    String region(int node) {
+        return "";
+    }
+
+    ReplicatedStore open(int node) throws IOException {
+        Path data = directory.resolve("node" + node);
+        Machine real = Machine.of(data);
+        Machine machine = new Machine() {
+            @Override
+            public long millis() {
+                return real.millis() + ahead;
+            }
+
+            @Override
+            public long nanos() {
+                return System.nanoTime() + nanosAhead;
+            }
+
+            @Override
+            public long usableBytes() throws IOException {
+                return real.usableBytes();
+            }
+
+            @Override
+            public long totalBytes() throws IOException {
+                return real.totalBytes();
+            }
+        };
+        return ReplicatedStore.open(data, machine, Map.of(), region(node));
+    }
+
+    void restart(int node) throws IOException {
+        nodes.get(node).close();
+        nodes.set(node, open(node));
+    }
+
+    void join() throws IOException {
+        int node = nodes.size();
+        Founding.join(directory.resolve("node" + node), invitation, "127.0.0.1:" + NetworkTest.freePort());
+        ReplicatedStore joining = open(node);
+        nodes.add(joining);
+        until(() -> joining.health().ready());
+    }
+
+    /** Has nodes join until there are so many. */
+    void grow(int count) throws IOException {
+        while (nodes.size() < count) {
+            join();
+        }
+    }
+
+    @AfterEach
+    void closeIfSpent() {
+        if (isSpent) {
+            close();
+        }
+    }
+
+    @AfterAll
+    void close() {
+        nodes.forEach(ReplicatedStore::close);
+        nodes.clear();
+        isSpent = false;
+    }
+
+    static String address(ReplicatedStore node) {
+        return node.member().self().getEndpoint().toString();
+    }
+
+    ReplicatedStore leader() {
+        List<ReplicatedStore> found = new ArrayList<>();
+        until(() -> found.addAll(
+                nodes.stream().filter(node -> node.member().leads()).toList()));
+        return found.get(0);
+    }
+
+    /** Has the time of the log go on. It leaves out what passes while a write is under way, as one may be by itself. */
+    void letPass(long hours) {
+        long due = leader().shards().logTime(GroupContext.HOME) + TimeUnit.HOURS.toMillis(hours) * 9 / 10;
+        until(() -> {
+            boolean isOver = leader().shards().logTime(GroupContext.HOME) >= due;
+            nanosAhead += isOver ? 0 : TimeUnit.HOURS.toNanos(hours);
+            return isOver;
+        });
+    }
+
+    /** A request waits ten seconds for an election, and two on a node that has not reached a leader for long. */
+    static void awaitReady(Collection<ReplicatedStore> nodes) {
+        until(() -> nodes.stream().allMatch(node -> node.health().ready()));
+    }
+
+    /** Waits until all nodes know that so many do not answer. */
+    void awaitSilence(int count) {
+        until(() -> nodes.stream()
+                .allMatch(node -> node.members().stream()
+                                .filter(member -> !member.answers())
+                                .count()
+                        == count));
+    }
+
+    /** Fails before the test's own time is up, for then the summary of a build names the line that has waited. */
+    public static void until(BooleanSupplier condition) {
+        long end = System.nanoTime() + TimeUnit.MINUTES.toNanos(4);
+        try {
+            while (!condition.getAsBoolean()) {
+                assertTrue(System.nanoTime() - end < 0, "it never came about");
+                TimeUnit.MILLISECONDS.sleep(10);
+            }
+        } catch (InterruptedException e) {
+            throw new AssertionError("it never came about", e);
+        }
+    }
+
+    public static Key key(String name) {
+        return Key.of(Namespace.DEFAULT, name.getBytes(US_ASCII));
+    }
+
+    long run(int node, Command command) {
+        return nodes.get(node % nodes.size())
+                .execute(Transaction.of(command), Consistency.QUORUM)
+                .join()
+                .result()
+                .number();
+    }
+
+    /** For where another node may begin to lead: in long loops, and right after elections, divisions and recoveries. */
+    long once(int node, Command command) {
+        return once(nodes.get(node % nodes.size()), command);
+    }
+
+    static long once(KeyValueService node, Command command) {
+        return resultOnce(node, command).number();
+    }
+
+    /** A write is sent again to the next leader if it has an idempotency key. */
+    static Result resultOnce(KeyValueService node, Command command) {
+        byte[] id = UUID.randomUUID().toString().getBytes(US_ASCII);
+        Idempotency once = new Idempotency(Namespace.DEFAULT, id, new byte[32]);
+        return node.execute(new Transaction(List.of(command), List.of(), false, once), Consistency.QUORUM)
+                .join()
+                .result();
+    }
+
+    void ask(int count) throws IOException {
+        try (ClusterClient client = new ClusterClient(directory.resolve("node0"))) {
+            insist(() -> client.divide(count));
+        }
+    }
+
+    /** Repeats a request about the cluster while it is refused, as it is whenever the leader changes. */
+    public static void insist(Runnable request) {
+        List<ServiceException> refusals = new ArrayList<>();
+        try {
+            until(() -> {
+                try {
+                    request.run();
+                    return true;
+                } catch (ServiceException refusal) {
+                    refusals.add(refusal);
+                    return false;
+                }
+            });
+        } catch (AssertionError e) {
+            throw refusals.isEmpty() ? e : new AssertionError(refusals.get(refusals.size() - 1));
+        }
+    }
+
+    void divide(int count) throws IOException {
+        ask(count);
+        awaitShards(nodes, count);
+    }
+
+    /** Waits until all nodes know of so many shards, and none is still being made. */
+    static void awaitShards(List<ReplicatedStore> nodes, int count) {
+        until(() -> nodes.stream().allMatch(node -> {
+            List<Part> parts = node.shards().map().shards();
+            return parts.size() == count
+                    && parts.stream()
+                            .allMatch(part ->
+                                    part.number() != GroupContext.HOME && part.parent() == 0 && part.into() == 0);
+        }));
+    }
+}

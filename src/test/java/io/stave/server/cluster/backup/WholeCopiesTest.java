@@ -1,0 +1,33 @@
+package io.stave.server.cluster.backup;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+
+import com.google.protobuf.Struct;
+import io.stave.server.cluster.wire.Fields;
+import io.stave.server.service.Slots;
+import java.util.List;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.Test;
+
+/** When copies of shards that nodes have made are all data of the cluster, though shards may have been divided. */
+class WholeCopiesTest {
+
+    /** Whether nodes with a copy each have all, given where each begins and ends. */
+    private static boolean areWhole(int... slots) {
+        List<Struct> nodes = IntStream.range(0, slots.length / 2)
+                .mapToObj(node -> Fields.of("from", slots[2 * node], "to", slots[2 * node + 1]))
+                .map(range -> Fields.of("slots", List.of(range)))
+                .toList();
+        return ClusterBackup.isWhole(nodes);
+    }
+
+    @Test
+    void eachSlotIsThereOnce() {
+        int end = Slots.COUNT;
+        assertEquals(true, areWhole(9, end, 0, 9));
+        assertEquals(false, areWhole(9, end, 0, 8), "a shard gave one away, and the next was not copied");
+        assertEquals(false, areWhole(9, end, 0, 10), "one is there twice, with a value that may be old");
+        assertEquals(false, areWhole(0, 9));
+        assertEquals(false, areWhole());
+    }
+}

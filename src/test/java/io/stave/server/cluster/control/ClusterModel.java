@@ -1,0 +1,363 @@
+package io.stave.server.cluster.control;
+
+import com.alipay.sofa.jraft.entity.LogId;
+import com.alipay.sofa.jraft.entity.PeerId;
+import com.alipay.sofa.jraft.util.Endpoint;
+import com.google.protobuf.Struct;
+import io.stave.server.cluster.control.ClusterState.Joining;
+import io.stave.server.cluster.group.Comparison.Result;
+import io.stave.server.cluster.group.Forms;
+import io.stave.server.cluster.group.GroupContext;
+import io.stave.server.cluster.members.CatchUp;
+import io.stave.server.cluster.members.Report;
+import io.stave.server.cluster.node.Epochs;
+import io.stave.server.cluster.route.LocalShards;
+import io.stave.server.cluster.route.Regions;
+import io.stave.server.cluster.route.ShardMap;
+import io.stave.server.cluster.route.ShardMap.Part;
+import io.stave.server.cluster.route.ShardState;
+import io.stave.server.cluster.route.ShardView;
+import io.stave.server.cluster.wire.Fields;
+import io.stave.server.service.Slots;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.function.Consumer;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+
+/** A cluster in memory, to which steps are done as nodes would do them: for tests of planners. */
+final class ClusterModel {
+
+    /** A replica on a node. */
+    private static final class Replica {
+        private final PeerId name;
+        private long applied;
+        private long received;
+        private boolean stopped;
+
+        Replica(PeerId name, long applied) {
+            this.name = name;
+            this.applied = applied;
+        }
+    }
+
+    /** Who is in the group of a shard; the first who votes and answers leads it. */
+    private static final class Group {
+        private final List<PeerId> voters = new ArrayList<>();
+        private final List<PeerId> learners = new ArrayList<>();
+        private PeerId leader;
+        private long written = 100;
+    }
+
+    PeerId self = node(1);
+    final List<PeerId> voters = new ArrayList<>();
+    final List<PeerId> learners = new ArrayList<>();
+    final Set<PeerId> silent = new HashSet<>();
+    final Set<PeerId> ready = new HashSet<>();
+    final Map<PeerId, Joining> joining = new HashMap<>();
+    final Map<PeerId, String> places = new HashMap<>();
+    Regions regions = Regions.NONE;
+    ShardMap map = new ShardMap(
+            0,
+            GroupContext.HOME + 1,
+            0,
+            List.of(new Part(GroupContext.HOME, Slots.ALL, List.of(), List.of(), 0, 0, 0)),
+            List.of());
+    Epochs epochs = Epochs.NONE;
+    int forms = Forms.LATEST;
+
+    /** The nodes of the first release. */
+    final Set<PeerId> old = new HashSet<>();
+
+    /** Whether the transfers to empty replicas finish. */
+    boolean copies = true;
+
+    /** Nodes whose replicas apply nothing, with the bytes that each receives per second. */
+    final Map<Endpoint, Long> stuck = new HashMap<>();
+
+    long bytes;
+    long writes;
+
+    private final Map<Integer, Group> groups = new TreeMap<>();
+    private final Map<Endpoint, Map<Integer, Replica>> replicas = new HashMap<>();
+    private Map<Symptom, Integer> lasting = Map.of();
+    private ShardView earlier = new ShardView(List.of(), List.of(), Map.of());
+    private final CatchUp catchUp = new CatchUp();
+    private int names = 100;
+
+    /** A cluster of so many nodes, which all vote. */
+    ClusterModel(int nodes) {
+        IntStream.rangeClosed(1, nodes).mapToObj(ClusterModel::node).forEach(node -> {
+            voters.add(node);
+            ready.add(node);
+        });
+    }
+
+    static PeerId node(int number) {
+        return new PeerId("10.0.0." + number, 7380, number);
+    }
+
+    private List<PeerId> members() {
+        return Stream.concat(voters.stream(), learners.stream()).toList();
+    }
+
+    private Report report(PeerId node) {
+        Struct said = Fields.of(
+                "name", node.toString(), "region", places.getOrDefault(node, ""), "weight", 1, "forms", Forms.FIRST);
+        return Report.decode(old.contains(node) ? said : Forms.addTo(said));
+    }
+
+    private ShardState state(int number, Replica replica) {
+        Group group = groups.get(number);
+        boolean leads = group != null && replica.name.equals(group.leader);
+        boolean isIn = group != null && (group.voters.contains(replica.name) || group.learners.contains(replica.name));
+        return new ShardState(
+                number,
+                replica.name,
+                leads,
+                1,
+                isIn ? List.copyOf(group.voters) : List.of(),
+                isIn ? List.copyOf(group.learners) : List.of(),
+                group == null || group.leader != null ? new LogId() : new LogId(replica.applied, 1),
+                0,
+                replica.applied,
+                0,
+                bytes,
+                "",
+                replica.stopped,
+                new Result(0, ""),
+                replica.received);
+    }
+
+    private ShardView view() {
+        Map<Endpoint, List<ShardState>> said = new HashMap<>();
+        members().stream().filter(node -> !silent.contains(node)).forEach(node -> {
+            Map<Integer, Replica> here = replicas.getOrDefault(node.getEndpoint(), Map.of());
+            said.put(
+                    node.getEndpoint(),
+                    here.entrySet().stream()
+                            .map(one -> state(one.getKey(), one.getValue()))
+                            .toList());
+        });
+        return new ShardView(List.copyOf(voters), List.copyOf(learners), said);
+    }
+
+    private boolean answers(PeerId replica) {
+        return members().stream()
+                .anyMatch(node -> node.getEndpoint().equals(replica.getEndpoint()) && !silent.contains(node));
+    }
+
+    /** A second passes: leaders are elected, and replicas get what they lack. */
+    void pass() {
+        groups.forEach((number, group) -> {
+            group.written += writes;
+            long answering = group.voters.stream().filter(this::answers).count();
+            if (answering <= group.voters.size() / 2) {
+                group.leader = null;
+            } else if (group.leader == null || !answers(group.leader) || !group.voters.contains(group.leader)) {
+                group.leader =
+                        group.voters.stream().filter(this::answers).findFirst().orElseThrow();
+            }
+            Stream.concat(group.voters.stream(), group.learners.stream())
+                    .filter(member -> group.leader != null && answers(member))
+                    .map(member -> replicas.get(member.getEndpoint()).get(number))
+                    .filter(replica -> replica != null)
+                    .forEach(replica -> {
+                        Long rate = stuck.get(replica.name.getEndpoint());
+                        if (!copies && replica.applied == 0) {
+                            replica.received += 1 << 20;
+                        } else if (rate == null) {
+                            replica.applied = group.written;
+                        } else {
+                            replica.received += rate;
+                        }
+                    });
+        });
+        ShardView now = view();
+        catchUp.observe(now);
+        lasting = Symptom.count(map, now, epochs, lasting, earlier, catchUp);
+        earlier = now;
+    }
+
+    ClusterState state() {
+        Map<PeerId, Report> reports = new HashMap<>();
+        members().forEach(node -> reports.put(node, report(node)));
+        return new ClusterState(
+                self,
+                places.getOrDefault(self, ""),
+                view(),
+                reports,
+                Set.copyOf(silent),
+                Set.copyOf(ready),
+                Map.copyOf(joining),
+                regions,
+                epochs,
+                forms,
+                map,
+                lasting);
+    }
+
+    /**
+     * Does what a planner wants until it has been content for a while.
+     *
+     * @param check is called after each step
+     * @return the steps
+     */
+    List<Step> settle(Planner planner, Consumer<Step> check) {
+        List<Step> steps = new ArrayList<>();
+        for (int idle = 0; idle < 2 * ReplicaPlanner.LOOKS_AT_NEW; ) {
+            pass();
+            Step step = planner.next(state());
+            if (step == null) {
+                idle++;
+                continue;
+            }
+            idle = 0;
+            take(step);
+            steps.add(step);
+            check.accept(step);
+            if (steps.size() > 1_000) {
+                throw new AssertionError("it has no end: " + steps.subList(990, 1_000));
+            }
+        }
+        return steps;
+    }
+
+    List<Step> settle(Planner planner) {
+        return settle(planner, step -> {});
+    }
+
+    void take(Step step) {
+        if (step instanceof ShardStep.Both both) {
+            take(both.first());
+            take(both.then());
+        } else if (step instanceof NodeStep nodes) {
+            take(nodes);
+        } else if (step instanceof ShardStep.Save save) {
+            ShardMap next = save.map();
+            map = new ShardMap(next.version() + 1, next.next(), next.wanted(), next.parts(), next.leaving());
+        } else if (step instanceof ShardStep.Give give) {
+            Group made = new Group();
+            groups.put(give.into(), made);
+            make(give, give.voters(), made.voters);
+            make(give, give.learners(), made.learners);
+        } else if (step instanceof ShardStep.Host host) {
+            host(host.shard(), new PeerId(host.node(), names++), 0);
+        } else if (step instanceof ShardStep.Feed feed) {
+            groups.get(feed.shard()).learners.add(feed.replica());
+        } else if (step instanceof ShardStep.Ask ask) {
+            take(ask);
+        } else if (step instanceof ShardStep.GoOn alone) {
+            Group group = groups.get(alone.shard());
+            group.voters.clear();
+            group.learners.clear();
+            group.voters.add(alone.member());
+            group.learners.addAll(alone.others());
+        }
+    }
+
+    private void make(ShardStep.Give give, List<PeerId> members, List<PeerId> into) {
+        members.forEach(member -> {
+            host(give.into(), member, 100);
+            into.add(member);
+        });
+    }
+
+    private void host(int shard, PeerId name, long applied) {
+        replicas.computeIfAbsent(name.getEndpoint(), unused -> new TreeMap<>()).put(shard, new Replica(name, applied));
+    }
+
+    private void take(ShardStep.Ask ask) {
+        Group group = groups.get(ask.shard());
+        switch (ask.what()) {
+            case LocalShards.ADD -> group.voters.add(ask.replica());
+            case LocalShards.REMOVE -> {
+                group.voters.remove(ask.replica());
+                group.learners.remove(ask.replica());
+            }
+            case LocalShards.LEAD -> group.leader = ask.replica();
+            case LocalShards.DROP -> lose(ask.replica(), ask.shard());
+            default -> throw new IllegalArgumentException(ask.what());
+        }
+    }
+
+    /** The data of a replica is not to be trusted any more. */
+    void damage(PeerId replica, int shard) {
+        replicas.get(replica.getEndpoint()).get(shard).stopped = true;
+    }
+
+    /** A node has a replica no more. */
+    void lose(PeerId replica, int shard) {
+        replicas.get(replica.getEndpoint()).remove(shard);
+    }
+
+    private void take(NodeStep step) {
+        if (step instanceof NodeStep.Add add) {
+            learners.add(add.member());
+        } else if (step instanceof NodeStep.Remove remove) {
+            voters.remove(remove.member());
+            learners.remove(remove.member());
+        } else if (step instanceof NodeStep.Change change) {
+            take(new NodeStep.Remove(change.member(), ""));
+            (change.votes() ? voters : learners).add(change.member());
+        } else if (step instanceof NodeStep.Return back) {
+            (back.votes() ? voters : learners).add(back.member());
+            take(new NodeStep.Save(regions.changing("")));
+        } else if (step instanceof NodeStep.Save save) {
+            Regions next = save.regions();
+            regions = new Regions(next.version() + 1, next.primary(), next.changing(), next.nodes());
+        } else if (step instanceof NodeStep.HandOver next) {
+            self = next.next();
+        }
+    }
+
+    /** Who votes in a shard. */
+    List<PeerId> voters(int shard) {
+        return List.copyOf(groups.get(shard).voters);
+    }
+
+    List<PeerId> learners(int shard) {
+        return List.copyOf(groups.get(shard).learners);
+    }
+
+    /** Whether a shard can be written, and all who vote in it have data. */
+    boolean isSound(int shard) {
+        List<PeerId> group = groups.get(shard).voters;
+        return group.stream().filter(this::answers).count() > group.size() / 2
+                && group.stream()
+                        .map(member -> replicas.get(member.getEndpoint()).get(shard))
+                        .allMatch(replica -> replica == null || replica.applied > 0);
+    }
+
+    boolean isLed(int shard) {
+        Group group = groups.get(shard);
+        return group != null && group.leader != null;
+    }
+
+    /** The node that has a replica. */
+    PeerId member(PeerId replica) {
+        return members().stream()
+                .filter(node -> node.getEndpoint().equals(replica.getEndpoint()))
+                .findFirst()
+                .orElseThrow();
+    }
+
+    /** How many shards each node leads. */
+    Map<Endpoint, Integer> leads() {
+        Map<Endpoint, Integer> leads = new HashMap<>();
+        groups.values().stream()
+                .filter(group -> group.leader != null)
+                .forEach(group -> leads.merge(group.leader.getEndpoint(), 1, Integer::sum));
+        return leads;
+    }
+
+    /** On how many nodes there are replicas. */
+    long used() {
+        return replicas.values().stream().filter(here -> !here.isEmpty()).count();
+    }
+}

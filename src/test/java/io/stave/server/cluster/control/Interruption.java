@@ -1,0 +1,22 @@
+package io.stave.server.cluster.control;
+
+/**
+ * One case of {@link InterruptionTest}: a fault of one node at one moment of a procedure.
+ *
+ * @param moment counted from 0, as in the undisturbed run
+ * @param node the number of the node that fails
+ */
+record Interruption(SimulatedProcedure procedure, int shards, int moment, int node, Fault fault, boolean comesBack) {
+
+    /** What befalls the node. */
+    enum Fault {
+        KILL,
+        PAUSE,
+        CUT_OFF
+    }
+
+    @Override
+    public String toString() {
+        return procedure + "/" + shards + "/" + moment + "/" + node + "/" + fault + (comesBack ? "/back" : "/never");
+    }
+}

@@ -1,0 +1,150 @@
+package io.stave.server.cluster.control;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.fail;
+
+import io.stave.Proof;
+import io.stave.server.cluster.control.Simulation.Violation;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Predicate;
+import java.util.stream.Collectors;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+
+/**
+ * Interrupts each {@link SimulatedProcedure} before and after each of its steps, with each fault of each node.
+ * {@link SimulationChecks} and {@link SimulatedClients} watch meanwhile, and in the end the {@link SimulationGoal} is
+ * reached.
+ *
+ * <p>{@code -Dstave.interruption=ADD/2/7/3/KILL/never} plays one case and prints what happens. It names the procedure,
+ * the shards, the moment and the node. A regular expression such as {@code ADD/.*} plays several.
+ */
+@Tag("proof")
+class InterruptionTest {
+
+    private static final String CHOSEN = System.getProperty("stave.interruption");
+    private static final List<Integer> SHARDS = List.of(1, 2);
+
+    /** A sample takes a prime above the number of nodes and of faults, and so meets all of them. */
+    private static final int STRIDE = Proof.of(19, 7, 1);
+
+    private static final int FAILURES_SHOWN = 30;
+
+    private static final List<Interruption> CASES = new ArrayList<>();
+    private static final Set<Class<?>> KINDS = new HashSet<>();
+
+    @BeforeAll
+    static void learnTheSteps() {
+        CASES.clear();
+        for (SimulatedProcedure procedure : SimulatedProcedure.values()) {
+            SHARDS.stream().filter(procedure::isPlayed).forEach(shards -> learn(procedure, shards));
+        }
+    }
+
+    private static void learn(SimulatedProcedure procedure, int shards) {
+        try {
+            InterruptionRun run = InterruptionRun.undisturbed(procedure, shards);
+            CASES.addAll(run.cases);
+            KINDS.addAll(run.kinds);
+        } catch (Violation e) {
+            fail(procedure + "/" + shards + " fails undisturbed: " + e.getMessage() + "\n" + story(e), e);
+        }
+    }
+
+    private static String story(Violation violation) {
+        return String.join("\n", violation.story);
+    }
+
+    @Test
+    void eachProcedureSurvivesEachFaultAtEachStep() {
+        List<Interruption> chosen = CHOSEN == null
+                ? Proof.every(STRIDE, CASES)
+                : CASES.stream().filter(one -> one.toString().matches(CHOSEN)).toList();
+        if (chosen.isEmpty()) {
+            fail("there is no case " + CHOSEN);
+        }
+        if (chosen.size() == 1) {
+            System.out.println(story(chosen.get(0)));
+        }
+        Map<Interruption, Throwable> failures = new ConcurrentHashMap<>();
+        AtomicInteger lost = new AtomicInteger();
+        AtomicInteger waits = new AtomicInteger();
+        chosen.parallelStream().forEach(one -> {
+            try {
+                InterruptionRun run = InterruptionRun.of(one, false);
+                lost.addAndGet(run.hasLostOnlyCopy() ? 1 : 0);
+                waits.addAndGet(run.hasWaitedForOneOfTwo() ? 1 : 0);
+            } catch (Violation | RuntimeException e) {
+                failures.put(one, e);
+            }
+        });
+        System.out.printf(
+                "%d of %d interruptions; in %d the only copy of some data is lost with its node, in %d one of two voters%n",
+                chosen.size(), CASES.size(), lost.get(), waits.get());
+        List<Interruption> failed =
+                chosen.stream().filter(failures::containsKey).toList();
+        if (!failed.isEmpty()) {
+            fail(explain(failed, failures), failures.get(failed.get(0)));
+        }
+    }
+
+    private static String explain(List<Interruption> failed, Map<Interruption, Throwable> failures) {
+        String list = failed.stream()
+                .limit(FAILURES_SHOWN)
+                .map(one -> "-Dstave.interruption=" + one + "  " + failures.get(one))
+                .collect(Collectors.joining("\n"));
+        return failed.size() + " cases fail. To repeat one alone:\n" + list + "\n\nThe first:\n" + story(failed.get(0));
+    }
+
+    private static String story(Interruption one) {
+        try {
+            return String.join("\n", InterruptionRun.of(one, true).story());
+        } catch (Violation e) {
+            return story(e);
+        } catch (RuntimeException e) {
+            return e.toString();
+        }
+    }
+
+    /** If this fails, {@link SimulatedProcedure} lacks the procedure that takes the new step. */
+    @Test
+    void eachKindOfStepIsInterrupted() {
+        assertEquals(Simulation.allKinds(), KINDS);
+    }
+
+    @Test
+    void thePageCountsTheCases() throws IOException {
+        List<String> table = new ArrayList<>();
+        for (SimulatedProcedure procedure : SimulatedProcedure.values()) {
+            String name = procedure.name().toLowerCase(Locale.ROOT).replace('_', ' ');
+            table.add(row(name, one -> one.procedure() == procedure));
+        }
+        table.add(row("all", one -> true));
+        List<String> shown = Files.readAllLines(Path.of("docs/TESTING.md")).stream()
+                .dropWhile(line -> !line.startsWith("| Simulated cases |"))
+                .skip(2)
+                .takeWhile(line -> line.startsWith("|"))
+                .toList();
+        assertEquals(String.join("\n", table), String.join("\n", shown));
+    }
+
+    private static String row(String name, Predicate<Interruption> isCounted) {
+        return SHARDS.stream()
+                .map(shards -> CASES.stream()
+                        .filter(one -> one.shards() == shards && isCounted.test(one))
+                        .count())
+                .map(count -> String.format(Locale.ROOT, "%,d", count))
+                .collect(Collectors.joining(" | ", "| " + name + " | ", " |"));
+    }
+}

@@ -1,0 +1,424 @@
+package io.stave.server.cluster.control;
+
+import static io.stave.server.cluster.control.ClusterModel.node;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertNotNull;
+import static org.junit.jupiter.api.Assertions.assertNull;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import com.alipay.sofa.jraft.entity.PeerId;
+import com.alipay.sofa.jraft.util.Endpoint;
+import io.stave.server.cluster.group.Forms;
+import io.stave.server.cluster.route.LocalShards;
+import io.stave.server.cluster.route.ShardMap;
+import io.stave.server.cluster.route.ShardMap.Part;
+import io.stave.server.service.Slots;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.Test;
+
+/** How many shards there are, and which nodes have them. */
+class ShardPlannerTest {
+
+    private final ShardPlanner planner = new ShardPlanner();
+
+    /** All is done that can be done; at any time each shard can be written, and has its data. */
+    private List<Step> settle(ClusterModel cluster) {
+        return cluster.settle(planner, step -> cluster.map.shards().stream()
+                .filter(part -> part.number() > 1 && cluster.isLed(part.number()))
+                .forEach(part -> assertTrue(cluster.isSound(part.number()), "" + step)));
+    }
+
+    private ClusterModel divided(int nodes, int shards) {
+        ClusterModel cluster = new ClusterModel(nodes);
+        cluster.map = cluster.map.wanting(shards);
+        List<Step> unused = settle(cluster);
+        assertEquals(shards, cluster.map.shards().size());
+        assertTrue(cluster.map.parts().stream().allMatch(part -> part.parent() == 0 && part.into() == 0));
+        return cluster;
+    }
+
+    private static Set<Endpoint> nodes(List<PeerId> members) {
+        return members.stream().map(PeerId::getEndpoint).collect(Collectors.toSet());
+    }
+
+    private static Set<Endpoint> nodes(int... numbers) {
+        return IntStream.of(numbers)
+                .mapToObj(number -> node(number).getEndpoint())
+                .collect(Collectors.toSet());
+    }
+
+    @Test
+    void aClusterHasNoShardsUntilSomebodyWantsThem() {
+        ClusterModel cluster = new ClusterModel(3);
+        cluster.pass();
+        assertNull(planner.next(cluster.state()));
+    }
+
+    @Test
+    void aNewShardInheritsWhenAllNodesKnowHow() {
+        ClusterModel cluster = new ClusterModel(3);
+        cluster.map = cluster.map.wanting(1).dividing(1, 0);
+        cluster.pass();
+        for (int forms : new int[] {Forms.FIRST, Forms.INHERITANCE}) {
+            cluster.forms = forms;
+            assertTrue(planner.next(cluster.state()) instanceof ShardStep.Both both
+                    && both.first() instanceof ShardStep.Give give
+                    && give.inherits() == (forms == Forms.INHERITANCE));
+        }
+    }
+
+    @Test
+    void thereAreAsManyShardsAsWantedWithThreeReplicasEachSpreadOverTheNodes() {
+        ClusterModel cluster = divided(5, 10);
+        for (Part part : cluster.map.shards()) {
+            assertEquals(ShardMap.REPLICAS, cluster.voters(part.number()).size());
+            assertEquals(List.of(), cluster.learners(part.number()));
+            assertEquals(List.copyOf(cluster.voters(part.number())), part.members());
+        }
+        assertEquals(5, cluster.used());
+        assertTrue(cluster.leads().values().stream().allMatch(leads -> leads == 2), () -> "" + cluster.leads());
+    }
+
+    @Test
+    void aReplicaThatIsLostIsMadeAgainWhenItIsSeenToBeMissingForAWhile() {
+        ClusterModel cluster = divided(3, 1);
+        PeerId lost = cluster.voters(2).get(2);
+        cluster.lose(lost, 2);
+        for (int look = 1; look < ReplicaPlanner.LOOKS; look++) {
+            cluster.pass();
+            assertNull(planner.next(cluster.state()));
+        }
+        List<Step> unused = settle(cluster);
+        assertFalse(cluster.voters(2).contains(lost));
+        assertEquals(nodes(1, 2, 3), nodes(cluster.voters(2)));
+    }
+
+    private void run(ClusterModel cluster, int seconds) {
+        for (int second = 0; second < seconds; second++) {
+            cluster.pass();
+            Step step = planner.next(cluster.state());
+            if (step != null) {
+                cluster.take(step);
+            }
+        }
+    }
+
+    /** Node 5 has joined and receives this many bytes per second; node 4 is lost and being removed. */
+    private ClusterModel withSlowNewNode(long rate) {
+        ClusterModel cluster = divided(4, 4);
+        cluster.voters.add(node(5));
+        cluster.stuck.put(node(5).getEndpoint(), rate);
+        run(cluster, 10);
+        cluster.silent.add(node(4));
+        cluster.map = cluster.map.leaving(List.of(node(4).toString()));
+        return cluster;
+    }
+
+    @Test
+    void stuckReplicaIsPlacedElsewhereAndItsNodeIsTriedAgainLater() {
+        ClusterModel cluster = withSlowNewNode(125_000);
+        run(cluster, 90);
+        for (Part part : cluster.map.shards()) {
+            assertEquals(nodes(1, 2, 3), nodes(cluster.voters(part.number())));
+            assertEquals(List.of(), cluster.learners(part.number()));
+        }
+        assertFalse(cluster.voters.contains(node(4)));
+        cluster.stuck.clear();
+        run(cluster, Symptom.AVOIDED_LOOKS + 60);
+        assertTrue(cluster.map.shards().stream()
+                .anyMatch(part -> nodes(part.members()).containsAll(nodes(5))));
+    }
+
+    @Test
+    void replicaThatMakesProgressIsKept() {
+        ClusterModel cluster = withSlowNewNode(1_000_000);
+        run(cluster, 600);
+        assertTrue(cluster.map.shards().stream()
+                .anyMatch(part -> nodes(cluster.learners(part.number())).equals(nodes(5))));
+    }
+
+    @Test
+    void stuckVoterIsReplacedOnlyIfAnotherNodeIsFree() {
+        for (int count = 3; count <= 4; count++) {
+            ClusterModel cluster = divided(count, 1);
+            PeerId voter = cluster.voters(2).stream()
+                    .filter(one -> !cluster.leads().containsKey(one.getEndpoint()))
+                    .findFirst()
+                    .orElseThrow();
+            cluster.writes = 1;
+            cluster.stuck.put(voter.getEndpoint(), 0L);
+            run(cluster, 200);
+            assertEquals(3, cluster.voters(2).size());
+            assertEquals(count == 3, cluster.voters(2).contains(voter));
+        }
+    }
+
+    @Test
+    void nodeThatCannotCreateReplicasIsAvoided() {
+        ClusterModel cluster = divided(3, 4);
+        cluster.voters.add(node(4));
+        Planners planners = new Planners();
+        for (int second = 0; second < 30; second++) {
+            cluster.pass();
+            Step step = planners.next(cluster.state());
+            assertTrue(step == null || step instanceof ShardStep.Host, "" + step);
+        }
+        assertTrue(planners.lasting().containsKey(Symptom.avoided(node(4).getEndpoint())));
+    }
+
+    /** It may come back, and what it has need not be copied. */
+    @Test
+    void aNodeThatIsDownKeepsItsReplicas() {
+        ClusterModel cluster = divided(4, 1);
+        PeerId down = cluster.voters(2).get(2);
+        cluster.silent.add(cluster.member(down));
+        assertEquals(List.of(), settle(cluster));
+    }
+
+    @Test
+    void aNodeThatIsToLeaveIsEmptiedFirst() {
+        ClusterModel cluster = divided(4, 4);
+        PeerId leaving = node(2);
+        cluster.map = cluster.map.leaving(List.of(leaving.toString()));
+        List<Step> steps = cluster.settle(planner, step -> {
+            if (step instanceof NodeStep.Remove) {
+                cluster.map
+                        .shards()
+                        .forEach(part ->
+                                assertFalse(nodes(cluster.voters(part.number())).contains(leaving.getEndpoint())));
+            }
+        });
+        assertTrue(steps.stream().anyMatch(NodeStep.Remove.class::isInstance));
+        assertFalse(cluster.voters.contains(leaving));
+        assertEquals(List.of(), cluster.map.leaving());
+    }
+
+    private ClusterModel twoShardsInTwoRegions() {
+        ClusterModel cluster = new ClusterModel(4);
+        cluster.places.putAll(Map.of(node(1), "us", node(2), "us", node(3), "eu", node(4), "eu"));
+        List<Step> unused = cluster.settle(new VotePlanner());
+        cluster.map = cluster.map.wanting(2);
+        List<Step> unusedToo = settle(cluster);
+        return cluster;
+    }
+
+    /** The nodes of one region vote in all shards, and one of the other has the data. */
+    private static void assertVoteIn(ClusterModel cluster, Set<Endpoint> primary, Set<Endpoint> other) {
+        for (Part part : cluster.map.shards()) {
+            assertEquals(primary, nodes(cluster.voters(part.number())));
+            assertEquals(1, cluster.learners(part.number()).size());
+            assertTrue(other.containsAll(nodes(cluster.learners(part.number()))));
+        }
+    }
+
+    @Test
+    void eachOtherRegionHasOneReplicaThatDoesNotVote() {
+        ClusterModel cluster = twoShardsInTwoRegions();
+        assertVoteIn(cluster, nodes(1, 2), nodes(3, 4));
+    }
+
+    @Test
+    void shardsMoveWhenAnotherRegionBecomesThePrimaryOne() {
+        ClusterModel cluster = twoShardsInTwoRegions();
+        cluster.regions = cluster.regions.withPrimary("eu");
+        List<Step> steps = settle(cluster);
+        assertFalse(steps.isEmpty());
+        assertVoteIn(cluster, nodes(3, 4), nodes(1, 2));
+    }
+
+    /** Else the shards would give up replicas for some that cannot be made. */
+    @Test
+    void shardsStayWhereTheyAreWhileMostOfThePrimaryRegionDoesNotAnswer() {
+        ClusterModel cluster = new ClusterModel(5);
+        cluster.places.putAll(Map.of(node(1), "us", node(2), "us", node(3), "eu", node(4), "eu", node(5), "eu"));
+        List<Step> unused = cluster.settle(new VotePlanner());
+        cluster.map = cluster.map.wanting(1);
+        List<Step> unusedToo = settle(cluster);
+        cluster.regions = cluster.regions.withPrimary("eu");
+        cluster.silent.addAll(List.of(node(3), node(4)));
+        assertEquals(List.of(), settle(cluster));
+    }
+
+    @Test
+    void aReplicaVotesWhenItHasData() {
+        ClusterModel cluster = divided(4, 1);
+        PeerId lost = cluster.voters(2).get(2);
+        cluster.lose(lost, 2);
+        cluster.copies = false;
+        List<Step> unused = settle(cluster);
+        assertEquals(1, cluster.learners(2).size());
+        cluster.copies = true;
+        List<Step> unusedToo = settle(cluster);
+        assertEquals(3, cluster.voters(2).size());
+        assertFalse(cluster.voters(2).contains(lost));
+    }
+
+    /** What is missing may still be needed to vote. */
+    @Test
+    void aShardGivesUpNoReplicaIfMostOfTheOthersDoNotAnswer() {
+        ClusterModel cluster = divided(3, 1);
+        cluster.lose(cluster.voters(2).get(2), 2);
+        cluster.silent.add(cluster.member(cluster.voters(2).get(1)));
+        assertEquals(List.of(), settle(cluster));
+    }
+
+    /** Its group may just have changed, and the node not have heard of it. */
+    @Test
+    void aReplicaIsDeletedWhenItIsInNoGroupForAWhile() {
+        ClusterModel cluster = divided(4, 1);
+        PeerId spare = IntStream.rangeClosed(1, 4)
+                .mapToObj(ClusterModel::node)
+                .filter(node -> !nodes(cluster.voters(2)).contains(node.getEndpoint()))
+                .findFirst()
+                .orElseThrow();
+        cluster.take(new ShardStep.Host(spare.getEndpoint(), 2));
+        for (int look = 1; look < ReplicaPlanner.LOOKS; look++) {
+            cluster.pass();
+            assertNull(planner.next(cluster.state()));
+        }
+        assertEquals(1, settle(cluster).size());
+        assertEquals(3, cluster.used());
+    }
+
+    /** Until then the shard that was divided has to keep what it is made of. */
+    @Test
+    void aDivisionEndsWhenAllReplicasAreMade() {
+        ClusterModel cluster = new ClusterModel(3);
+        cluster.map = cluster.map.wanting(1);
+        cluster.silent.add(node(3));
+        List<Step> unused = settle(cluster);
+        assertEquals(1, cluster.map.shards().get(0).parent());
+        cluster.silent.clear();
+        List<Step> unusedToo = settle(cluster);
+        assertEquals(0, cluster.map.shards().get(0).parent());
+    }
+
+    /** A shard has forgotten it, for the cluster has gone on without nodes. */
+    @Test
+    void aShardGivesItsSlotsAgainIfNobodyHasMadeTheNewOne() {
+        ClusterModel cluster = divided(3, 1);
+        int made = cluster.map.next();
+        cluster.map = cluster.map.wanting(2).dividing(2, Slots.COUNT / 2).divided(2, cluster.voters(2), List.of());
+        List<Step> steps = settle(cluster);
+        assertTrue(steps.get(0) instanceof ShardStep.Give give && give.into() == made, "" + steps);
+        assertEquals(3, cluster.voters(made).size());
+    }
+
+    @Test
+    void aNodeStaysWhileItIsNeededInTheGroupOfAllNodes() {
+        ClusterModel cluster = divided(3, 1);
+        cluster.learners.add(node(4));
+        cluster.map = cluster.map.leaving(List.of(node(2).toString()));
+        cluster.silent.add(node(3));
+        List<Step> unused = settle(cluster);
+        assertTrue(cluster.voters.contains(node(2)));
+    }
+
+    /** Nobody knows whether it has a replica that is needed. */
+    @Test
+    void noNodeLeavesWhileAShardIsLedByNobody() {
+        ClusterModel cluster = divided(7, 1);
+        List<PeerId> group = cluster.voters(2).stream().map(cluster::member).toList();
+        PeerId leaving = cluster.voters.stream()
+                .filter(node -> !group.contains(node))
+                .findFirst()
+                .orElseThrow();
+        cluster.silent.addAll(group.subList(0, 2));
+        cluster.map = cluster.map.leaving(List.of(leaving.toString()));
+        List<Step> unused = settle(cluster);
+        assertTrue(cluster.voters.contains(leaving));
+    }
+
+    @Test
+    void aShardWithTooMuchDataIsDivided() {
+        ClusterModel cluster = divided(3, 1);
+        cluster.bytes = ShardPlanner.MOST_BYTES + 1;
+        cluster.pass();
+        Step step = planner.next(cluster.state());
+        assertTrue(step instanceof ShardStep.Save save && save.map().part(2).into() != 0, "" + step);
+    }
+
+    @Test
+    void aShardThatIsBusyForAMinuteIsDividedIfANodeHasNothingToDo() {
+        ClusterModel cluster = divided(3, 1);
+        cluster.writes = Symptom.MOST_WRITES + 1;
+        for (int look = 0; look < ShardPlanner.BUSY_LOOKS; look++) {
+            assertNull(planner.next(cluster.state()));
+            cluster.pass();
+        }
+        assertNotNull(planner.next(cluster.state()));
+        ClusterModel full = divided(3, 3);
+        full.writes = Symptom.MOST_WRITES + 1;
+        assertEquals(List.of(), settle(full));
+    }
+
+    /** Without the first one the others would need the one that is lost. */
+    @Test
+    void aNodeThatIsLostHoldsUpNobodyIfItIsToLeaveToo() {
+        ClusterModel cluster = divided(3, 1);
+        cluster.silent.add(node(3));
+        cluster.map = cluster.map.leaving(List.of(node(2).toString(), node(3).toString()));
+        List<Step> unused = settle(cluster);
+        assertEquals(List.of(node(1)), cluster.voters);
+    }
+
+    /** Its shard may need it, if another replica was lost a moment ago. */
+    @Test
+    void aNodeStaysWhileAShardCannotDoWithoutIt() {
+        ClusterModel cluster = divided(3, 1);
+        PeerId leaving = cluster.voters(2).get(2);
+        cluster.map = cluster.map.leaving(List.of(cluster.member(leaving).toString()));
+        cluster.damage(cluster.voters(2).get(1), 2);
+        for (int look = 1; look < ReplicaPlanner.LOOKS; look++) {
+            cluster.pass();
+            assertNull(planner.next(cluster.state()));
+        }
+        assertEquals(3, cluster.voters(2).size());
+    }
+
+    /** Else the next loss would stop the shard, though there is a node that could have the data. */
+    @Test
+    void aShardIsNotMadeSmallerBecauseANodeDoesNotAnswerForAMoment() {
+        ClusterModel cluster = divided(4, 1);
+        PeerId leaving = cluster.member(cluster.voters(2).get(2));
+        PeerId silent = cluster.voters.stream()
+                .filter(node -> !nodes(cluster.voters(2)).contains(node.getEndpoint()))
+                .findFirst()
+                .orElseThrow();
+        cluster.map = cluster.map.leaving(List.of(leaving.toString()));
+        cluster.silent.add(silent);
+        assertEquals(List.of(), settle(cluster));
+        cluster.silent.clear();
+        List<Step> unused = settle(cluster);
+        assertTrue(nodes(cluster.voters(2)).contains(silent.getEndpoint()));
+        assertFalse(cluster.voters.contains(leaving));
+    }
+
+    /** Out of the group it would never hear that it is to make one. */
+    @Test
+    void aReplicaStaysUntilWhatIsToBeMadeOfItIsThere() {
+        ClusterModel cluster = divided(4, 1);
+        PeerId silent = cluster.voters(2).get(2);
+        cluster.map = cluster.map.wanting(2);
+        while (cluster.map.shards().size() < 2) {
+            cluster.pass();
+            cluster.take(planner.next(cluster.state()));
+        }
+        int made = cluster.map.shards().get(1).number();
+        cluster.silent.add(cluster.member(silent));
+        cluster.map = cluster.map.leaving(List.of(cluster.member(silent).toString()));
+        List<Step> steps = settle(cluster);
+        List<Integer> givenUp = steps.stream()
+                .filter(step -> step instanceof ShardStep.Ask ask
+                        && ask.what().equals(LocalShards.REMOVE)
+                        && ask.replica().equals(silent))
+                .map(step -> ((ShardStep.Ask) step).shard())
+                .toList();
+        assertEquals(List.of(made, 2), givenUp);
+    }
+}

@@ -1,0 +1,457 @@
+package io.stave.server.cluster.control;
+
+import com.alipay.sofa.jraft.entity.PeerId;
+import com.alipay.sofa.jraft.util.Endpoint;
+import com.google.protobuf.Struct;
+import io.stave.server.cluster.control.ClusterState.Joining;
+import io.stave.server.cluster.group.Forms;
+import io.stave.server.cluster.group.GroupContext;
+import io.stave.server.cluster.node.NodeFile;
+import io.stave.server.cluster.route.LocalShards;
+import io.stave.server.cluster.route.Regions;
+import io.stave.server.cluster.route.ShardMap;
+import io.stave.server.cluster.route.ShardView;
+import io.stave.server.cluster.wire.Fields;
+import io.stave.server.service.ServiceException;
+import io.stave.server.service.Transaction;
+import io.stave.server.service.Transaction.Outcome;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Function;
+import java.util.function.UnaryOperator;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * What {@link Controller} and {@link Admission} do on a simulated node, with the same planners, steps, applicants and
+ * wishes.
+ */
+final class SimulatedController implements Cluster {
+
+    private static final int STEP_MILLIS = 30_000;
+    private static final int LOOKS_BETWEEN_CALLS = 10;
+    private static final int WRITE_MILLIS = 10_000;
+    private static final int ANSWER_MILLIS = 3_000;
+
+    private final SimulatedNode node;
+    private final Simulation simulation;
+    private final Planners planners = new Planners();
+    private final Applicants applicants;
+    private CompletableFuture<?> underWay = CompletableFuture.completedFuture(null);
+    private int looks;
+
+    SimulatedController(SimulatedNode node) {
+        this.node = node;
+        this.simulation = node.simulation;
+        Applicants.Timer timer = new Applicants.Timer() {
+            @Override
+            public long nanos() {
+                return TimeUnit.MILLISECONDS.toNanos(simulation.now());
+            }
+
+            @Override
+            public void after(int millis, Runnable task) {
+                node.after(millis, task);
+            }
+        };
+        this.applicants = new Applicants(
+                member -> node.call(member.getEndpoint(), () -> isUpToDate(member))
+                        .handle((yes, failure) -> yes != null && yes),
+                timer,
+                this::goOn);
+    }
+
+    private SimulatedReplica home() {
+        return node.home;
+    }
+
+    private ShardMap map() {
+        return home().applied.records.map();
+    }
+
+    void look() {
+        if (!home().leads) {
+            planners.forget();
+            applicants.forget();
+        } else if (underWay.isDone()) {
+            if (node.epochs.number() > 0 && looks++ % LOOKS_BETWEEN_CALLS == 0) {
+                node.callLost();
+            }
+            planners.look(map(), view(), node.epochs);
+            next(planners::next);
+        }
+    }
+
+    private void goOn() {
+        if (underWay.isDone() && home().leads) {
+            next(planners::nextOfVotes);
+        }
+    }
+
+    private void next(Planner planner) {
+        ClusterState state = state();
+        applicants.ask(state.members(), state.voters());
+        Step step = planner.next(state);
+        if (!planners.complaints().isEmpty()) {
+            throw new Simulation.Violation("a planner has failed: " + planners.complaints());
+        }
+        if (planners.haveVoters()) {
+            applicants.answer(state);
+        }
+        if (step != null) {
+            var unused = take(now -> step).thenRun(this::goOn).exceptionally(failure -> {
+                simulation.tell(node, "failed: " + failure.getMessage());
+                return null;
+            });
+        }
+    }
+
+    ShardView view() {
+        return new ShardView(home().members().voters(), home().members().learners(), node.peers.replicas());
+    }
+
+    private ClusterState state() {
+        return new ClusterState(
+                node.name,
+                node.region,
+                view(),
+                node.peers.reports(),
+                node.peers.silent(),
+                applicants.ready(),
+                applicants.wishes(),
+                regions(),
+                node.epochs,
+                home().applied.records.forms(),
+                map(),
+                planners.lasting());
+    }
+
+    /** Completes when a member has all that was acknowledged before; with false if that takes too long. */
+    private CompletableFuture<Boolean> isUpToDate(PeerId member) {
+        SimulatedReplica replica = simulation.nodes.get(member.getEndpoint()).home;
+        SimulatedReplica leader = replica.leader == null ? null : replica.node.reach(replica.leader, GroupContext.HOME);
+        CompletableFuture<Boolean> answer = new CompletableFuture<>();
+        if (replica.name.equals(member) && leader != null && leader.leads && leader.applied != null) {
+            wait(replica, leader.applied, simulation.now() + 2_000, answer);
+        } else {
+            answer.complete(false);
+        }
+        return answer;
+    }
+
+    private static void wait(
+            SimulatedReplica replica, SimulatedEntry wanted, long until, CompletableFuture<Boolean> answer) {
+        boolean has = replica.applied != null && replica.applied.has(wanted);
+        if (has || replica.node.simulation.now() > until) {
+            answer.complete(has);
+        } else {
+            replica.node.after(100, () -> wait(replica, wanted, until, answer));
+        }
+    }
+
+    private CompletableFuture<Boolean> take(Planner wish) {
+        CompletableFuture<Boolean> next = new CompletableFuture<>();
+        var unused = underWay.whenComplete((done, failure) -> node.after(1, () -> begin(wish, next)));
+        node.after(STEP_MILLIS, () -> node.fail(next, "it has taken too long"));
+        underWay = next;
+        return next;
+    }
+
+    private void begin(Planner wish, CompletableFuture<Boolean> next) {
+        try {
+            Step step = wish.next(state());
+            if (step == null) {
+                boolean isFirst = next.complete(false);
+                return;
+            }
+            simulation.begun(node, step);
+            var unused = step.take(new WatchedCluster(node, step)).whenComplete((done, failure) -> {
+                if (failure == null) {
+                    simulation.done(step);
+                    next.complete(true);
+                } else {
+                    next.completeExceptionally(failure);
+                }
+            });
+        } catch (ServiceException e) {
+            next.completeExceptionally(e);
+        }
+    }
+
+    // What steps do.
+
+    @Override
+    public CompletableFuture<Outcome> execute(int group, Transaction transaction) {
+        CompletableFuture<Outcome> done = new CompletableFuture<>();
+        tryToExecute(group, transaction, simulation.now() + WRITE_MILLIS, done);
+        return done;
+    }
+
+    private void tryToExecute(int group, Transaction transaction, long until, CompletableFuture<Outcome> done) {
+        SimulatedReplica leader = simulation.replicas(group).stream()
+                .filter(replica -> replica.leads && node.reach(replica.name, group) != null)
+                .max((one, other) -> Long.compare(one.term, other.term))
+                .orElse(null);
+        if (simulation.now() > until) {
+            node.fail(done, "nobody leads group " + group);
+        } else if (leader == null) {
+            node.after(300, () -> tryToExecute(group, transaction, until, done));
+        } else {
+            var unused = node.call(leader.node.endpoint, () -> leader.append(transaction))
+                    .whenComplete((outcome, failure) -> {
+                        if (failure != null) {
+                            done.completeExceptionally(failure);
+                        } else if (outcome == null) {
+                            node.after(300, () -> tryToExecute(group, transaction, until, done));
+                        } else {
+                            done.complete(outcome);
+                        }
+                    });
+        }
+    }
+
+    @Override
+    public CompletableFuture<Struct> ask(Endpoint to, String what, Struct request) {
+        SimulatedNode other = simulation.nodes.get(to);
+        int shard = (int) Fields.number(request, "shard");
+        PeerId name = PeerId.parsePeer(Fields.text(request, "name"));
+        return node.call(to, () -> switch (what) {
+            case LocalShards.HOST -> done(() -> other.host(shard, name));
+            case LocalShards.DROP -> done(() -> other.drop(shard, name));
+            case LocalShards.ADD ->
+                Fields.isTrue(request, "learner")
+                        ? atLeader(other, shard, leader -> leader.addLearner(name))
+                        : atLeader(other, shard, leader -> leader.add(name));
+            case LocalShards.REMOVE -> atLeader(other, shard, leader -> leader.remove(name));
+            case LocalShards.LEAD ->
+                done(() -> {
+                    SimulatedReplica leader = other.shards.get(shard);
+                    boolean isTried = leader != null && leader.handOver(name);
+                });
+            case Recovery.ALONE ->
+                done(() -> {
+                    int group = (int) Fields.number(request, "group");
+                    SimulatedReplica left = other.replica(group);
+                    simulation.checks.goesOnAlone(left);
+                    left.leadAlone(NodeFile.peers(Fields.texts(request, "learners")));
+                });
+            default ->
+                throw new Simulation.Violation("the simulation does not know what a node does to '" + what + "'");
+        });
+    }
+
+    private static CompletableFuture<Struct> done(Runnable change) {
+        change.run();
+        return CompletableFuture.completedFuture(Fields.of());
+    }
+
+    private CompletableFuture<Struct> atLeader(
+            SimulatedNode at, int shard, Function<SimulatedReplica, CompletableFuture<Void>> change) {
+        SimulatedReplica leader = at.shards.get(shard);
+        if (leader == null || !leader.leads) {
+            return CompletableFuture.completedFuture(Fields.of("done", false));
+        }
+        CompletableFuture<Struct> answer = change.apply(leader).thenApply(done -> Fields.of("done", true));
+        at.after(1_000, () -> answer.complete(Fields.of("done", false)));
+        return answer;
+    }
+
+    @Override
+    public PeerId newName(Endpoint at) {
+        return simulation.newName(at);
+    }
+
+    @Override
+    public List<PeerId> members() {
+        return home().members().all();
+    }
+
+    @Override
+    public Regions regions() {
+        return home().applied.records.regions();
+    }
+
+    @Override
+    public CompletableFuture<@Nullable Void> add(PeerId peer) {
+        return home().add(peer);
+    }
+
+    @Override
+    public CompletableFuture<@Nullable Void> addLearner(PeerId peer) {
+        return home().addLearner(peer);
+    }
+
+    @Override
+    public CompletableFuture<@Nullable Void> remove(PeerId peer) {
+        return home().remove(peer);
+    }
+
+    @Override
+    public void handOver(PeerId next) {
+        boolean isTried = home().handOver(next);
+    }
+
+    // What nodes and people ask for.
+
+    private <T> CompletableFuture<T> atLeader(
+            boolean isForwarded, Function<SimulatedController, CompletableFuture<T>> answer) {
+        PeerId leader = home().leader;
+        if (home().leads) {
+            try {
+                return answer.apply(this);
+            } catch (ServiceException e) {
+                return CompletableFuture.failedFuture(e);
+            }
+        }
+        return leader == null || isForwarded
+                ? node.failed("no node leads the cluster now")
+                : node.call(leader.getEndpoint(), () -> simulation
+                        .nodes
+                        .get(leader.getEndpoint())
+                        .controller
+                        .atLeader(true, answer));
+    }
+
+    /** Also one that is out of the group while it is changed. */
+    List<PeerId> all() {
+        List<PeerId> all = new ArrayList<>(members());
+        PeerId changing = PeerId.parsePeer(regions().changing());
+        if (changing != null && !all.contains(changing)) {
+            all.add(changing);
+        }
+        return all;
+    }
+
+    /** Has a node in; completes with whether it is. */
+    CompletableFuture<Boolean> join(SimulatedNode joining) {
+        PeerId name = joining.name;
+        return atLeader(false, leader -> leader.add(joining, name));
+    }
+
+    private CompletableFuture<Boolean> add(SimulatedNode joining, PeerId name) {
+        if (home().applied.records.forms() > joining.forms) {
+            joining.forms = Forms.LATEST; // Its operator follows the advice.
+            return node.failed("an older release cannot join");
+        }
+        PeerId before = all().stream()
+                .filter(other -> other.getEndpoint().equals(name.getEndpoint()) && !other.equals(name))
+                .findFirst()
+                .orElse(null);
+        CompletableFuture<Boolean> in = all().contains(name)
+                ? before == null ? admit(joining, name) : makeWay(before)
+                : node.call(name.getEndpoint(), () -> CompletableFuture.completedFuture(joining.name.equals(name)))
+                        .thenCompose(isThere -> !isThere
+                                ? node.failed("another node is at its address")
+                                : before == null ? admit(joining, name) : makeWay(before));
+        CompletableFuture<Boolean> answer = in.thenApply(done -> done);
+        node.after(ANSWER_MILLIS, () -> answer.complete(false));
+        return answer;
+    }
+
+    private CompletableFuture<Boolean> makeWay(PeerId before) {
+        Wishes.requireOthers(state(), before);
+        return remove(before, " has come back without its data").thenApply(removed -> false);
+    }
+
+    private CompletableFuture<Boolean> admit(SimulatedNode joining, PeerId name) {
+        PeerId replaced = joining.replaced;
+        return replaced != null && all().contains(replaced) && map().isDivided()
+                ? applicants
+                        .admit(name, new Joining(joining.region, null, joining.forms))
+                        .thenCompose(in -> in
+                                ? leave(replaced).thenApply(begun -> true)
+                                : CompletableFuture.completedFuture(false))
+                : applicants.admit(name, new Joining(joining.region, replaced, joining.forms));
+    }
+
+    /** Whether a node belongs to the cluster, as a leader says who has all that was decided. */
+    CompletableFuture<Boolean> isMember(PeerId name) {
+        return atLeader(false, leader -> leader.home()
+                .append(new Transaction(List.of(), List.of(), false, null))
+                .thenApply(done -> {
+                    if (done == null) {
+                        throw new ServiceException(ServiceException.Reason.UNAVAILABLE, "it does not lead");
+                    }
+                    return leader.all().contains(name);
+                }));
+    }
+
+    /** Removes a node, or has it emptied first if it may have replicas of shards. */
+    CompletableFuture<Boolean> remove(Endpoint removed) {
+        return atLeader(false, leader -> {
+            PeerId name = leader.all().stream()
+                    .filter(one -> one.getEndpoint().equals(removed))
+                    .findFirst()
+                    .orElse(null);
+            if (name == null) {
+                return node.failed("there is no such node");
+            }
+            Wishes.requireOthers(leader.state(), name);
+            return leader.map().isDivided()
+                    ? leader.leave(name).thenApply(noted -> true)
+                    : leader.remove(name, " is removed from the cluster").thenCompose(done -> leader.askNext(removed));
+        });
+    }
+
+    /** Has the next leader remove this node, which has given up the lead for that. */
+    private CompletableFuture<Boolean> askNext(Endpoint removed) {
+        CompletableFuture<Boolean> done = new CompletableFuture<>();
+        if (!removed.equals(node.endpoint)) {
+            return CompletableFuture.completedFuture(true);
+        }
+        node.after(1_500, () -> {
+            PeerId next = home().leader;
+            if (home().leads || next == null) {
+                node.fail(done, "no other node leads yet");
+            } else {
+                var unused = node.call(next.getEndpoint(), () -> simulation
+                                .nodes
+                                .get(next.getEndpoint())
+                                .controller
+                                .remove(removed))
+                        .whenComplete((answer, failure) -> {
+                            if (failure == null) {
+                                done.complete(answer);
+                            } else {
+                                done.completeExceptionally(failure);
+                            }
+                        });
+            }
+        });
+        return done;
+    }
+
+    private CompletableFuture<Boolean> remove(PeerId member, String why) {
+        applicants.giveUp(member);
+        return take(state -> Wishes.remove(state, member, why));
+    }
+
+    private CompletableFuture<?> leave(PeerId leaving) {
+        return note(map -> map.leaving(
+                Wishes.emptied(map.leaving(), leaving, home().members().voters())));
+    }
+
+    /** Has the cluster have at least so many shards. */
+    CompletableFuture<?> divide(int count) {
+        return atLeader(false, leader -> leader.note(map -> map.wanting(count)));
+    }
+
+    private CompletableFuture<?> note(UnaryOperator<ShardMap> wish) {
+        ShardMap wanted = wish.apply(map());
+        ShardStep.Save save = new ShardStep.Save(wanted, "");
+        return wanted.equals(map())
+                ? CompletableFuture.completedFuture(null)
+                : save.take(new WatchedCluster(node, save))
+                        .thenCompose(outcome ->
+                                outcome.result().done() ? CompletableFuture.completedFuture(null) : note(wish));
+    }
+
+    CompletableFuture<Boolean> makePrimary(String region) {
+        return atLeader(
+                false,
+                leader -> Wishes.makePrimary(leader.state(), region) == null
+                        ? CompletableFuture.completedFuture(true)
+                        : leader.take(state -> Wishes.makePrimary(state, region)));
+    }
+}

@@ -1,0 +1,230 @@
+package io.stave.server.cluster.control;
+
+import com.alipay.sofa.jraft.entity.PeerId;
+import io.stave.server.cluster.route.Regions;
+import io.stave.server.cluster.route.ShardMap;
+import io.stave.server.service.Command;
+import io.stave.server.service.Key;
+import io.stave.server.service.Offspring;
+import io.stave.server.service.Result;
+import io.stave.server.service.Slots;
+import io.stave.server.service.State;
+import io.stave.server.service.Transaction;
+import io.stave.server.service.Transaction.Outcome;
+import io.stave.server.service.Value;
+import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * An entry in the log of a simulated group, and what a replica has that has applied it. Each knows the one before, so
+ * logs share what they agree on.
+ */
+final class SimulatedEntry {
+
+    /** Who is in a group. */
+    record Members(List<PeerId> voters, List<PeerId> learners) {
+
+        static final Members NONE = new Members(List.of(), List.of());
+
+        List<PeerId> all() {
+            if (learners.isEmpty()) {
+                return voters;
+            }
+            List<PeerId> all = new ArrayList<>(voters);
+            all.addAll(learners);
+            return all;
+        }
+
+        Members with(PeerId peer, boolean votes) {
+            List<PeerId> more = Stream.concat((votes ? voters : learners).stream(), Stream.of(peer))
+                    .toList();
+            return votes ? new Members(more, learners) : new Members(voters, more);
+        }
+
+        Members without(PeerId peer) {
+            return new Members(
+                    voters.stream().filter(one -> !one.equals(peer)).toList(),
+                    learners.stream().filter(one -> !one.equals(peer)).toList());
+        }
+    }
+
+    /** What the service has noted in a group, as its commands have left it. */
+    static final class Records {
+        private final Map<Key, Value> all;
+        private @Nullable Regions regions;
+        private @Nullable ShardMap map;
+        private @Nullable List<Offspring> offspring;
+
+        Records(Map<Key, Value> all) {
+            this.all = all;
+        }
+
+        Regions regions() {
+            if (regions == null) {
+                Value record = all.get(Regions.KEY);
+                regions = record == null ? Regions.NONE : Regions.decode(record);
+            }
+            return regions;
+        }
+
+        ShardMap map() {
+            if (map == null) {
+                Value record = all.get(ShardMap.KEY);
+                map = record == null ? ShardMap.WHOLE : ShardMap.decode(record.bytes(), record.version());
+            }
+            return map;
+        }
+
+        int forms() {
+            return FormAgreement.read(all::get);
+        }
+
+        Slots slots() {
+            return Slots.of(all.get(Slots.KEY));
+        }
+
+        /** The groups that are to be made of the data here. */
+        List<Offspring> offspring() {
+            if (offspring == null) {
+                byte[] prefix = Key.ofServers(Offspring.PREFIX).stored();
+                List<Offspring> found = new ArrayList<>();
+                all.forEach((key, record) -> {
+                    String name = new String(key.stored(), StandardCharsets.ISO_8859_1);
+                    String start = new String(prefix, StandardCharsets.ISO_8859_1);
+                    if (name.startsWith(start)) {
+                        found.add(Offspring.decode(Integer.parseInt(name.substring(start.length())), record));
+                    }
+                });
+                found.sort((one, other) -> Integer.compare(one.group(), other.group()));
+                offspring = List.copyOf(found);
+            }
+            return offspring;
+        }
+    }
+
+    /** What the commands of one entry change. */
+    private static final class Writes extends State {
+        private final Map<Key, Value> all;
+        private final long index;
+        private final long time;
+
+        Writes(Map<Key, Value> all, long index, long time) {
+            this.all = all;
+            this.index = index;
+            this.time = time;
+        }
+
+        @Override
+        public long now() {
+            return time;
+        }
+
+        @Override
+        public @Nullable Value get(Key key) {
+            return all.get(key);
+        }
+
+        @Override
+        public boolean has(Key key) {
+            return all.containsKey(key);
+        }
+
+        @Override
+        public Write put(Key key, Value value) {
+            Write write = new Write(key, value);
+            write.numbered(index);
+            all.put(key, value);
+            return write;
+        }
+
+        @Override
+        public Write delete(Key key) {
+            Write write = new Write(key, null);
+            write.numbered(index);
+            all.remove(key);
+            return write;
+        }
+
+        @Override
+        public void missed(Key key) {}
+
+        @Override
+        public long lastWrite(Key key, long behind) {
+            return 0;
+        }
+
+        @Override
+        public Write noteWrite(Key key, long when) {
+            throw new UnsupportedOperationException("no step does so");
+        }
+    }
+
+    final @Nullable SimulatedEntry before;
+    final long index;
+    final long term;
+    final Members members;
+    final Records records;
+
+    /** What became of its transaction; null if it has none. */
+    final @Nullable Outcome outcome;
+
+    private SimulatedEntry(
+            @Nullable SimulatedEntry before,
+            long index,
+            long term,
+            Members members,
+            Records records,
+            @Nullable Outcome outcome) {
+        this.before = before;
+        this.index = index;
+        this.term = term;
+        this.members = members;
+        this.records = records;
+        this.outcome = outcome;
+    }
+
+    /** The first of a group. */
+    static SimulatedEntry first(long index, Members members, Map<Key, Value> records) {
+        return new SimulatedEntry(null, index, 1, members, new Records(records), null);
+    }
+
+    /** The next one, which changes who is in the group, or only says that there is another term. */
+    SimulatedEntry next(long nextTerm, Members next) {
+        return new SimulatedEntry(this, index + 1, nextTerm, next, records, null);
+    }
+
+    /** So many writes of clients. */
+    SimulatedEntry next(long nextTerm, long writes) {
+        return new SimulatedEntry(this, index + writes, nextTerm, members, records, null);
+    }
+
+    SimulatedEntry next(long nextTerm, Transaction transaction, long time) {
+        Map<Key, Value> changed = new HashMap<>(records.all);
+        Writes writes = new Writes(changed, index + 1, time);
+        List<Result> results = new ArrayList<>();
+        for (Command command : transaction.commands()) {
+            results.add(command.apply(writes));
+        }
+        return new SimulatedEntry(
+                this, index + 1, nextTerm, members, new Records(changed), new Outcome(true, -1, results));
+    }
+
+    /** Whether a log that ends here has another entry. */
+    boolean has(SimulatedEntry other) {
+        SimulatedEntry one = this;
+        while (one != null && one.index > other.index) {
+            one = one.before;
+        }
+        return one == other;
+    }
+
+    /** Whether a log that ends here is as good as another one for who wants to lead. */
+    boolean isAsNewAs(SimulatedEntry other) {
+        return term > other.term || term == other.term && index >= other.index;
+    }
+}

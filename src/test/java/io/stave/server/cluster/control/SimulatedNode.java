@@ -1,0 +1,481 @@
+package io.stave.server.cluster.control;
+
+import com.alipay.sofa.jraft.entity.PeerId;
+import com.alipay.sofa.jraft.util.Endpoint;
+import io.stave.server.cluster.group.Forms;
+import io.stave.server.cluster.group.GroupContext;
+import io.stave.server.cluster.members.Report;
+import io.stave.server.cluster.node.Epochs;
+import io.stave.server.cluster.node.NodeFile;
+import io.stave.server.cluster.node.NodeFile.State;
+import io.stave.server.service.Offspring;
+import io.stave.server.service.ServiceException;
+import io.stave.server.service.ServiceException.Reason;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Consumer;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A machine of a {@link Simulation}: what is on its disk, and while it runs what it knows of the others and its
+ * controller.
+ */
+final class SimulatedNode {
+
+    /** For so long somebody waits for an answer, and a request is good. */
+    static final int PATIENCE_MILLIS = 5_000;
+
+    private static final int SECONDS_ALONE = 5;
+    private static final int LATE_MILLIS = 60_000;
+    private static final int EPOCH_BITS = 32;
+
+    /** What a node says of itself. */
+    record Introduction(PeerId name, Epochs epochs, List<PeerId> members, Report report) {}
+
+    final Simulation simulation;
+    final int number;
+    final Endpoint endpoint;
+    String region = "";
+    String zone = "";
+    int weight = 1;
+    int forms = Forms.LATEST;
+    boolean isShortOfSpace;
+
+    // On its disk.
+    PeerId name;
+
+    @Nullable
+    State state;
+
+    Epochs epochs = Epochs.NONE;
+    List<PeerId> known = List.of();
+
+    @Nullable
+    PeerId replaced;
+
+    @Nullable
+    SimulatedReplica home;
+
+    final TreeMap<Integer, SimulatedReplica> shards = new TreeMap<>();
+
+    /** The shards of which there was ever a replica. */
+    private final Set<Integer> unforgotten = new HashSet<>();
+
+    // The process.
+    private boolean isUp;
+    boolean isStopping;
+    private int life;
+    private long pausedUntil;
+    private int secondsAlone;
+    private boolean isAsking;
+    final SimulatedPeers peers = new SimulatedPeers(this);
+    SimulatedController controller = new SimulatedController(this);
+
+    /** Only nodes on the same side reach each other. */
+    int side;
+
+    /** When it was last killed, paused, cut off, or brought back. */
+    long changed;
+
+    SimulatedNode(Simulation simulation, int number) {
+        this.simulation = simulation;
+        this.number = number;
+        this.endpoint = new Endpoint("10.0.0." + number, 7380);
+        this.name = new PeerId(endpoint, number);
+        simulation.nodes.put(endpoint, this);
+    }
+
+    void beFounded(SimulatedEntry entry) {
+        state = State.MEMBER;
+        known = entry.members.all();
+        home = new SimulatedReplica(this, GroupContext.HOME, name, entry);
+        start();
+    }
+
+    /** Joins the cluster without any data. */
+    void join(List<PeerId> others, @Nullable PeerId leaving) {
+        stop();
+        name = simulation.newName(endpoint);
+        state = State.JOINING;
+        known = others;
+        replaced = leaving;
+        epochs = Epochs.NONE;
+        shards.clear();
+        unforgotten.clear();
+        home = new SimulatedReplica(this, GroupContext.HOME, name, null);
+        start();
+    }
+
+    void start() {
+        if (isUp || state == null || state.isOut()) {
+            return;
+        }
+        isUp = true;
+        life++;
+        changed = simulation.now();
+        pausedUntil = 0;
+        secondsAlone = SECONDS_ALONE;
+        isAsking = false;
+        peers.forget();
+        controller = new SimulatedController(this);
+        home.start();
+        shards.values().forEach(SimulatedReplica::start);
+        after(simulation.random(1_000, 1, number), this::look);
+        after(simulation.random(SimulatedReplica.TICK_MILLIS, 2, number), this::tick);
+    }
+
+    void stop() {
+        isUp = false;
+        isStopping = false;
+        life++;
+        changed = simulation.now();
+    }
+
+    void pause(long millis) {
+        pausedUntil = simulation.now() + millis;
+        changed = simulation.now();
+        simulation.after(millis, () -> changed = simulation.now());
+    }
+
+    void cutOff(int where) {
+        side = where;
+        changed = simulation.now();
+    }
+
+    boolean isUp() {
+        return isUp;
+    }
+
+    boolean isRunning() {
+        return isUp && simulation.now() >= pausedUntil;
+    }
+
+    /** Whether clients and people get an answer from it. */
+    boolean isReachable() {
+        return isRunning() && side == 0 && !state.isOut();
+    }
+
+    boolean leadsAny() {
+        return home.leads || shards.values().stream().anyMatch(replica -> replica.leads);
+    }
+
+    boolean hasData(int group, PeerId member) {
+        SimulatedReplica there = replica(group);
+        return there != null && there.name.equals(member) && there.last != null && !there.stopped;
+    }
+
+    @Nullable
+    SimulatedReplica replica(int group) {
+        return group == GroupContext.HOME ? home : shards.get(group);
+    }
+
+    /** Does something later, if this process still runs. */
+    void after(long millis, Runnable work) {
+        int of = life;
+        simulation.after(millis, () -> run(of, work));
+    }
+
+    /** Does something now, after a pause, or never if this process was killed. */
+    void whenRunning(Runnable work) {
+        run(life, work);
+    }
+
+    private void run(int of, Runnable work) {
+        if (life != of || !isUp) {
+            return;
+        }
+        if (simulation.now() < pausedUntil) {
+            simulation.after(pausedUntil - simulation.now(), () -> run(of, work));
+        } else {
+            work.run();
+        }
+    }
+
+    <T> void complete(CompletableFuture<T> done, @Nullable T value) {
+        after(0, () -> done.complete(value));
+    }
+
+    void fail(CompletableFuture<?> done, String why) {
+        if (!done.isDone()) { // Most time limits end long after the answer, and a stack trace is expensive.
+            after(0, () -> done.completeExceptionally(new ServiceException(Reason.UNAVAILABLE, why)));
+        }
+    }
+
+    <T> CompletableFuture<T> failed(String why) {
+        return CompletableFuture.failedFuture(new ServiceException(Reason.UNAVAILABLE, why));
+    }
+
+    /** Has another node do something, which may come late, twice or never, and so may its answer. */
+    <T> CompletableFuture<T> call(Endpoint to, Supplier<CompletableFuture<T>> service) {
+        CompletableFuture<T> answer = new CompletableFuture<>();
+        after(PATIENCE_MILLIS, () -> fail(answer, to + " does not answer"));
+        SimulatedNode other = simulation.nodes.get(to);
+        long sent = simulation.now();
+        int of = life;
+        int copies = !simulation.isCalm && simulation.random(50, 3, number) == 0 ? 2 : 1;
+        for (int copy = 0; copy < copies; copy++) {
+            int way = simulation.delay(endpoint, to, copy);
+            if (way >= 0) {
+                simulation.after(way, () -> other.serve(this, of, sent, service, answer));
+            }
+        }
+        return answer;
+    }
+
+    private <T> void serve(
+            SimulatedNode from,
+            int of,
+            long sent,
+            Supplier<CompletableFuture<T>> service,
+            CompletableFuture<T> answer) {
+        if (!isUp || simulation.now() - sent > PATIENCE_MILLIS) {
+            return;
+        }
+        if (simulation.now() < pausedUntil) {
+            simulation.after(pausedUntil - simulation.now(), () -> serve(from, of, sent, service, answer));
+            return;
+        }
+        if (from.side != side) {
+            return;
+        }
+        CompletableFuture<T> done;
+        try {
+            done = service.get();
+        } catch (ServiceException e) {
+            done = CompletableFuture.failedFuture(e);
+        }
+        var unused = done.whenComplete((value, failure) -> {
+            int way = simulation.delay(endpoint, from.endpoint, 5);
+            if (way >= 0) {
+                simulation.after(way, () -> {
+                    if (from.side == side) {
+                        from.run(of, () -> {
+                            boolean isFirst =
+                                    failure == null ? answer.complete(value) : answer.completeExceptionally(failure);
+                        });
+                    }
+                });
+            }
+        });
+    }
+
+    /** The replica of a group that goes by a name, if it can be spoken to. */
+    @Nullable
+    SimulatedReplica reach(PeerId peer, int group) {
+        SimulatedNode other = simulation.nodes.get(peer.getEndpoint());
+        if (!simulation.connects(this, other) || other.epochs.number() != epochs.number()) {
+            return null;
+        }
+        SimulatedReplica there = other.replica(group);
+        return there != null && there.name.equals(peer) && !there.stopped && !other.state.isOut() ? there : null;
+    }
+
+    private void tick() {
+        after(SimulatedReplica.TICK_MILLIS, this::tick);
+        if (!state.isOut()) {
+            home.tick();
+            for (SimulatedReplica replica : List.copyOf(shards.values())) {
+                if (!replica.stopped) {
+                    replica.tick();
+                }
+            }
+        }
+    }
+
+    private void look() {
+        after(1_000, this::look);
+        if (state.isOut()) {
+            return;
+        }
+        peers.ask();
+        lookForMembership();
+        makeOffspring(home);
+        List.copyOf(shards.values()).forEach(this::makeOffspring);
+        if (!state.isOut()) {
+            controller.look();
+        }
+    }
+
+    Introduction introduce() {
+        return new Introduction(
+                name,
+                epochs,
+                home.members().all().isEmpty() ? known : home.members().all(),
+                peers.ownReport());
+    }
+
+    /** Whether another node is to be listened to. This one stops if the cluster has gone on without it. */
+    boolean meets(Introduction other) {
+        boolean isMember = state == State.MEMBER && other.members.contains(name);
+        if (!state.isOut() && epochs.areOver(other.epochs, isMember)) {
+            if (state == State.JOINING
+                    && other.epochs.number() > epochs.number()
+                    && !other.epochs.everLost().contains(name.toString())) {
+                begin(other.epochs, other.members);
+            } else {
+                simulation.tell(this, "is left behind");
+                state = State.LEFT_BEHIND;
+            }
+        }
+        return other.epochs.number() == epochs.number();
+    }
+
+    /** Has lost nodes hear that the cluster has gone on without them, and those that have joined them meanwhile. */
+    void callLost() {
+        for (PeerId lost : NodeFile.peers(epochs.everLost())) {
+            if (isElsewhere(lost)) {
+                var unused = introduceTo(lost)
+                        .thenAccept(said ->
+                                said.members.stream().filter(this::isElsewhere).forEach(this::introduceTo));
+            }
+        }
+    }
+
+    private boolean isElsewhere(PeerId other) {
+        return home.members().all().stream()
+                .noneMatch(member -> member.getEndpoint().equals(other.getEndpoint()));
+    }
+
+    CompletableFuture<Introduction> introduceTo(PeerId peer) {
+        Introduction own = introduce();
+        SimulatedNode other = simulation.nodes.get(peer.getEndpoint());
+        return call(peer.getEndpoint(), () -> {
+                    boolean isIgnored = other.meets(own);
+                    return CompletableFuture.completedFuture(other.introduce());
+                })
+                .whenComplete((said, failure) -> {
+                    boolean isIgnored = said == null || meets(said);
+                });
+    }
+
+    /** It never comes back, nor does what was on its disk. */
+    void lose() {
+        stop();
+        home.damage();
+        shards.values().forEach(SimulatedReplica::damage);
+        state = State.REMOVED;
+    }
+
+    /** Goes on without nodes that are lost. */
+    void begin(Epochs next, List<PeerId> members) {
+        epochs = next;
+        known = members;
+        peers.forget();
+        long term = next.number() << EPOCH_BITS;
+        home.follow(term);
+        shards.values().forEach(replica -> replica.follow(term));
+    }
+
+    private void lookForMembership() {
+        boolean isAlone = !home.isLed();
+        secondsAlone = isAlone ? secondsAlone + 1 : 0;
+        if (isAsking) {
+            return;
+        }
+        if (state == State.JOINING && home.leads && home.members().all().equals(List.of(name))) {
+            state = State.MEMBER;
+        } else if (state == State.JOINING) {
+            ask(other -> other.controller.join(this), isIn -> {
+                if (isIn) {
+                    simulation.tell(this, "is a member now");
+                    state = State.MEMBER;
+                }
+            });
+        } else if (secondsAlone >= SECONDS_ALONE) {
+            secondsAlone = 0;
+            PeerId self = name;
+            ask(other -> other.controller.isMember(self), isIn -> {
+                if (!isIn) {
+                    simulation.tell(this, "was removed");
+                    state = State.REMOVED;
+                }
+            });
+        } else if (!isAlone) {
+            known = home.members().all();
+            if (epochs.led() < epochs.number() && home.term >> EPOCH_BITS >= epochs.number()) {
+                epochs = epochs.whenLed();
+            }
+        }
+    }
+
+    private interface Question {
+        CompletableFuture<Boolean> ask(SimulatedNode other);
+    }
+
+    private void ask(Question question, Consumer<Boolean> then) {
+        List<PeerId> others = new ArrayList<>(known);
+        others.addAll(home.members().all());
+        others.removeIf(other -> other.getEndpoint().equals(endpoint));
+        if (others.isEmpty()) {
+            return;
+        }
+        isAsking = true;
+        Endpoint next = others.get(simulation.random(others.size(), 4, number)).getEndpoint();
+        var unused = call(next, () -> question.ask(simulation.nodes.get(next))).whenComplete((answer, failure) -> {
+            isAsking = false;
+            if (answer != null) {
+                then.accept(answer);
+            }
+        });
+    }
+
+    /** Makes replicas of the groups that have got slots of one that is here. */
+    private void makeOffspring(SimulatedReplica parent) {
+        if (parent.applied == null || parent.stopped) {
+            return;
+        }
+        for (Offspring made : parent.applied.records.offspring()) {
+            SimulatedEntry first = simulation.founded(made);
+            if (first.members.all().contains(parent.name) && !unforgotten.contains(made.group())) {
+                boolean isLate = simulation.now() - made.time() > LATE_MILLIS;
+                boolean isLed = simulation.leader(made.group()) != null;
+                SimulatedReplica replica =
+                        new SimulatedReplica(this, made.group(), parent.name, isLate && isLed ? null : first);
+                replica.term = epochs.number() << EPOCH_BITS;
+                unforgotten.add(made.group());
+                shards.put(made.group(), replica);
+                simulation.checks.made(replica, made);
+            }
+        }
+    }
+
+    /** Whether a replica may still be made here, of what this node has of another group. */
+    boolean mayMake(int shard) {
+        return !unforgotten.contains(shard);
+    }
+
+    /** Begins an empty replica, unless there is one that works. */
+    void host(int shard, PeerId itsName) {
+        SimulatedReplica there = shards.get(shard);
+        if (there == null || there.stopped) {
+            simulation.checks.around("a replica on " + this + " begins anew", () -> {
+                unforgotten.add(shard);
+                SimulatedReplica empty = new SimulatedReplica(this, shard, itsName, null);
+                empty.term = epochs.number() << EPOCH_BITS;
+                shards.put(shard, empty);
+            });
+        }
+    }
+
+    /** Deletes a replica, unless a leader counts on it. */
+    void drop(int shard, PeerId itsName) {
+        SimulatedReplica there = shards.get(shard);
+        if (there != null
+                && there.name.equals(itsName)
+                && (there.stopped || !there.isLed() || !there.members().all().contains(itsName))) {
+            simulation.checks.around("the replica " + itsName + " is deleted", () -> {
+                SimulatedReplica unused = shards.remove(shard);
+            });
+        }
+    }
+
+    @Override
+    public String toString() {
+        return "node " + number;
+    }
+}

@@ -1,0 +1,168 @@
+package io.stave.server.cluster.control;
+
+import com.alipay.sofa.jraft.entity.LogId;
+import com.alipay.sofa.jraft.entity.PeerId;
+import com.alipay.sofa.jraft.util.Endpoint;
+import io.stave.server.cluster.group.Comparison.Result;
+import io.stave.server.cluster.members.Members;
+import io.stave.server.cluster.members.Report;
+import io.stave.server.cluster.route.ShardState;
+import io.stave.server.service.MemberState;
+import io.stave.server.service.MemberState.Data;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
+
+/** What {@link Members} does on a simulated node: asks the others how they are, and says how this node is. */
+final class SimulatedPeers {
+
+    /** A member counts as lost when it has not answered for so long. */
+    static final int SILENT_MILLIS = 3_000;
+
+    private static final Result NOTHING = new Result(0, "");
+
+    /** What is known of another member. */
+    private static final class Peer {
+        private long heard;
+        private boolean hasAnswered;
+        private boolean isAsked;
+        private @Nullable Report said;
+    }
+
+    private final SimulatedNode node;
+    private final Map<PeerId, Peer> peers = new LinkedHashMap<>();
+
+    SimulatedPeers(SimulatedNode node) {
+        this.node = node;
+    }
+
+    void forget() {
+        peers.clear();
+    }
+
+    /** To be called once a second. */
+    void ask() {
+        List<PeerId> all = node.home.members().all();
+        peers.keySet().retainAll(all);
+        for (PeerId peer : all) {
+            if (!peer.equals(node.name)) {
+                ask(peer, peers.computeIfAbsent(peer, unused -> {
+                    Peer begun = new Peer();
+                    begun.heard = node.simulation.now();
+                    return begun;
+                }));
+            }
+        }
+    }
+
+    private void ask(PeerId peer, Peer known) {
+        if (known.isAsked) {
+            return;
+        }
+        known.isAsked = true;
+        var unused = node.introduceTo(peer).whenComplete((said, failure) -> {
+            known.isAsked = false;
+            if (said != null && said.epochs().number() == node.epochs.number()) {
+                known.heard = node.simulation.now();
+                known.hasAnswered = true;
+                known.said = said.report();
+            }
+        });
+    }
+
+    /** What each node that answers has said of its replicas. */
+    Map<Endpoint, List<ShardState>> replicas() {
+        Map<Endpoint, List<ShardState>> replicas = new LinkedHashMap<>();
+        replicas.put(node.endpoint, states());
+        peers.forEach((peer, known) -> {
+            if (known.hasAnswered && answers(known)) {
+                replicas.put(peer.getEndpoint(), known.said.replicas());
+            }
+        });
+        return replicas;
+    }
+
+    Map<PeerId, Report> reports() {
+        Map<PeerId, Report> reports = new LinkedHashMap<>();
+        reports.put(node.name, ownReport());
+        peers.forEach((peer, known) -> {
+            if (known.said != null) {
+                reports.put(peer, known.said);
+            }
+        });
+        return reports;
+    }
+
+    Set<PeerId> silent() {
+        Set<PeerId> silent = new HashSet<>();
+        peers.forEach((peer, known) -> {
+            if (!answers(known)) {
+                silent.add(peer);
+            }
+        });
+        return silent;
+    }
+
+    private boolean answers(Peer known) {
+        return node.simulation.now() - known.heard < SILENT_MILLIS;
+    }
+
+    private List<ShardState> states() {
+        List<ShardState> states = new ArrayList<>(node.shards.size());
+        for (SimulatedReplica replica : node.shards.values()) {
+            boolean isUnled = !replica.isLed() && replica.last != null;
+            states.add(new ShardState(
+                    replica.group,
+                    replica.name,
+                    replica.leads,
+                    replica.term,
+                    replica.members().voters(),
+                    replica.members().learners(),
+                    isUnled ? new LogId(replica.last.index, replica.last.term) : new LogId(),
+                    0,
+                    replica.applied == null ? 0 : replica.applied.index,
+                    0,
+                    node.simulation.checks.bytes(replica.group),
+                    "",
+                    replica.stopped,
+                    NOTHING,
+                    0));
+        }
+        return states;
+    }
+
+    Report ownReport() {
+        MemberState own = new MemberState(
+                node.endpoint.toString(),
+                true,
+                node.home.leads,
+                node.home.term,
+                node.home.applied == null ? 0 : node.home.applied.index,
+                0,
+                0,
+                0,
+                0,
+                0,
+                node.isShortOfSpace,
+                Data.EQUAL,
+                0,
+                "",
+                "",
+                "",
+                "",
+                node.shards.size(),
+                0,
+                0,
+                0,
+                node.region,
+                true,
+                "",
+                MemberState.Participation.ACTIVE);
+        return new Report(
+                node.name.toString(), own, 0, 0, 0, 0, NOTHING, node.zone, node.weight, states(), true, 0, node.forms);
+    }
+}

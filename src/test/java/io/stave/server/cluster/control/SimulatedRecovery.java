@@ -1,0 +1,119 @@
+package io.stave.server.cluster.control;
+
+import com.alipay.sofa.jraft.entity.LogId;
+import com.alipay.sofa.jraft.entity.PeerId;
+import io.stave.server.cluster.control.SimulatedNode.Introduction;
+import io.stave.server.cluster.group.GroupContext;
+import io.stave.server.cluster.node.Epochs;
+import io.stave.server.cluster.node.NodeFile;
+import io.stave.server.cluster.route.ShardState;
+import io.stave.server.cluster.route.ShardView;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Function;
+
+/** What {@link Recovery} does on a simulated node. */
+final class SimulatedRecovery {
+
+    /** The action by which the nodes that are left go on to another epoch. */
+    static final String NEW_EPOCH = "begins an epoch";
+
+    private final SimulatedNode node;
+    private final Simulation simulation;
+
+    SimulatedRecovery(SimulatedNode node) {
+        this.node = node;
+        this.simulation = node.simulation;
+    }
+
+    /**
+     * Has the cluster go on without the nodes that do not answer.
+     *
+     * @param left the nodes that somebody expects to answer; else he does not confirm it
+     */
+    CompletableFuture<Boolean> recover(List<PeerId> left) {
+        boolean isLed = node.home.isLed();
+        if (node.home.applied == null || node.state.isOut() || isLed && !hasLostShard()) {
+            return node.failed("it needs no recovery");
+        }
+        List<PeerId> all = node.controller.all();
+        return ask(all, other -> CompletableFuture.completedFuture(other.introduce()))
+                .thenCompose(found -> {
+                    found.entrySet().removeIf(one -> !one.getValue().name().equals(one.getKey()));
+                    List<PeerId> lost =
+                            all.stream().filter(one -> !found.containsKey(one)).toList();
+                    List<PeerId> voters = node.home.members().voters();
+                    boolean areMost =
+                            2 * voters.stream().filter(found::containsKey).count() > voters.size();
+                    boolean isBegun =
+                            found.values().stream().anyMatch(one -> one.epochs().number() != node.epochs.number());
+                    boolean isRefused = isLed ? !areMost : areMost && !isBegun;
+                    return isRefused || left.stream().anyMatch(lost::contains)
+                            ? node.failed("most answer, or fail just now")
+                            : goOn(found, lost, isLed);
+                });
+    }
+
+    private boolean hasLostShard() {
+        ShardView view = node.controller.view();
+        return node.home.applied.records.map().shards().stream().anyMatch(part -> {
+            List<ShardState> left = view.left(part.number());
+            return !left.isEmpty() && view.isLost(part, left.get(0), Set.of());
+        });
+    }
+
+    private <T> CompletableFuture<Map<PeerId, T>> ask(
+            Iterable<PeerId> nodes, Function<SimulatedNode, CompletableFuture<T>> question) {
+        Map<PeerId, T> answers = new LinkedHashMap<>();
+        List<CompletableFuture<?>> all = new ArrayList<>();
+        for (PeerId one : nodes) {
+            SimulatedNode other = simulation.nodes.get(one.getEndpoint());
+            all.add(node.call(one.getEndpoint(), () -> question.apply(other)).handle((answer, failure) -> {
+                if (failure == null) {
+                    answers.put(one, answer);
+                }
+                return null;
+            }));
+        }
+        return CompletableFuture.allOf(all.toArray(CompletableFuture<?>[]::new)).thenApply(done -> answers);
+    }
+
+    private CompletableFuture<Boolean> goOn(Map<PeerId, Introduction> found, List<PeerId> lost, boolean areMost) {
+        Epochs latest = Epochs.latest(found.values().stream().map(Introduction::epochs));
+        Epochs next = latest.with(1 + latest.number(), NodeFile.names(lost));
+        List<PeerId> members = List.copyOf(found.keySet());
+        simulation.tell(node, "goes on without " + lost);
+        return WatchedCluster.act(node, NEW_EPOCH, true, () -> ask(members, one -> begin(one, next, members)))
+                .thenCompose(begun -> {
+                    if (begun.size() < found.size()) {
+                        return node.failed("a node has failed just now");
+                    }
+                    simulation.checks.lost(lost);
+                    if (areMost) {
+                        return CompletableFuture.completedFuture(true);
+                    }
+                    PeerId furthest = begun.entrySet().stream()
+                            .max(Map.Entry.comparingByValue())
+                            .orElseThrow()
+                            .getKey();
+                    List<PeerId> others = members.stream()
+                            .filter(one -> !one.equals(furthest))
+                            .toList();
+                    Step step = new ShardStep.GoOn(GroupContext.HOME, furthest, others);
+                    return step.take(new WatchedCluster(node, step)).thenApply(done -> true);
+                });
+    }
+
+    private CompletableFuture<LogId> begin(SimulatedNode other, Epochs next, List<PeerId> members) {
+        if (other.epochs.number() >= next.number()) {
+            return node.failed("it has gone on by now");
+        }
+        other.begin(next, members);
+        SimulatedEntry last = other.home.last;
+        return CompletableFuture.completedFuture(last == null ? new LogId() : new LogId(last.index, last.term));
+    }
+}

@@ -1,0 +1,410 @@
+package io.stave.server.cluster.control;
+
+import com.alipay.sofa.jraft.entity.PeerId;
+import io.stave.server.cluster.control.SimulatedEntry.Members;
+import io.stave.server.cluster.control.Simulation.Moment;
+import io.stave.server.service.Transaction;
+import io.stave.server.service.Transaction.Outcome;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A replica in a simulated Raft group. What the engine promises holds here too: a majority for each entry, votes for
+ * those alone who have as much, one change of the members at a time, by whose new majority it is decided, and data
+ * before a vote. Messages between replicas need no time.
+ */
+final class SimulatedReplica {
+
+    /** So often a leader speaks to the others. */
+    static final int TICK_MILLIS = 250;
+
+    private static final int SILENT_MILLIS = 1_500;
+    private static final int HAND_OVER_MILLIS = 1_000;
+
+    /** A change of who is in the group. */
+    private static final class Change {
+        private final Members next;
+        private final @Nullable PeerId adding;
+        private final CompletableFuture<Void> done;
+        private @Nullable SimulatedEntry entry;
+        private long heard;
+
+        Change(Members next, @Nullable PeerId adding, CompletableFuture<Void> done, long now) {
+            this.next = next;
+            this.adding = adding;
+            this.done = done;
+            this.heard = now;
+        }
+    }
+
+    private record Write(SimulatedEntry entry, CompletableFuture<Outcome> done) {}
+
+    final SimulatedNode node;
+    final int group;
+    final PeerId name;
+
+    // On its disk.
+    long term;
+
+    /** The end of its log; null if it has no data yet. */
+    @Nullable
+    SimulatedEntry last;
+
+    /** The last entry that it has applied. */
+    @Nullable
+    SimulatedEntry applied;
+
+    /** Whether its data is not to be trusted. */
+    boolean stopped;
+
+    // In memory.
+    boolean leads;
+
+    /** Whether it refuses writes, because its node is being stopped. */
+    boolean hasResigned;
+
+    @Nullable
+    PeerId leader;
+
+    private long heard;
+    private long standsAt;
+    private int lacksMillis;
+    private @Nullable Change change;
+    private @Nullable PeerId next;
+    private long nextUntil;
+
+    /** With whom it goes on, whatever its log says. */
+    private @Nullable Members alone;
+
+    private final List<Write> writes = new ArrayList<>();
+
+    SimulatedReplica(SimulatedNode node, int group, PeerId name, @Nullable SimulatedEntry data) {
+        this.node = node;
+        this.group = group;
+        this.name = name;
+        this.last = data;
+        this.applied = data;
+        start();
+    }
+
+    /** Forgets what was in memory only. */
+    void start() {
+        leads = false;
+        hasResigned = false;
+        leader = null;
+        change = null;
+        next = null;
+        alone = null;
+        writes.clear();
+        lacksMillis = 500 + random(15_000, 1);
+        wait(1);
+    }
+
+    /** Its disk returns what it should not: it takes no part any more. */
+    void damage() {
+        stopped = true;
+        node.changed = now();
+        start();
+    }
+
+    private long now() {
+        return node.simulation.now();
+    }
+
+    private int random(int bound, int purpose) {
+        return node.simulation.random(bound, purpose, name.getIdx() * 31L + group);
+    }
+
+    private void wait(int factor) {
+        heard = now();
+        standsAt = now() + SILENT_MILLIS / factor + random(1_500 / factor, 2);
+    }
+
+    Members members() {
+        return alone != null ? alone : last == null ? Members.NONE : last.members;
+    }
+
+    boolean isLed() {
+        return leads || leader != null && now() - heard < 2 * SILENT_MILLIS;
+    }
+
+    /** To be called every {@link #TICK_MILLIS}. */
+    void tick() {
+        if (leads) {
+            lead();
+        } else if (now() >= standsAt && last != null && members().voters().contains(name)) {
+            leader = null;
+            stand(false);
+        }
+    }
+
+    private void stand(boolean isTold) {
+        wait(1);
+        List<PeerId> voters = members().voters();
+        List<SimulatedReplica> supporters = new ArrayList<>();
+        long highest = term;
+        for (PeerId voter : voters) {
+            SimulatedReplica other = voter.equals(name) ? this : node.reach(voter, group);
+            if (other != null) {
+                highest = Math.max(highest, other.term);
+                if (other == this || other.supports(this, isTold)) {
+                    supporters.add(other);
+                }
+            }
+        }
+        if (2 * supporters.size() > voters.size()) {
+            for (SimulatedReplica supporter : supporters) {
+                supporter.follow(highest + 1);
+            }
+            leads = true;
+            leader = name;
+            heard = now();
+            last = last.next(term, members()); // It is busy with this change until a majority has it.
+            alone = null;
+            node.simulation.checks.elected(this);
+            lead();
+        }
+    }
+
+    /** A candidate that is told to take over asks for no pre-votes, so its log alone counts. */
+    private boolean supports(SimulatedReplica candidate, boolean isTold) {
+        return last != null && candidate.last.isAsNewAs(last) && (isTold || grantsPreVote(candidate));
+    }
+
+    /**
+     * As with {@code VoteRequests}, a replica refuses a candidate that it does not know as a voter only if it has no
+     * vote itself. As in the engine, a leader that was heard lately keeps it from voting, a candidacy of its own not.
+     */
+    private boolean grantsPreVote(SimulatedReplica candidate) {
+        List<PeerId> voters = members().voters();
+        return (voters.contains(candidate.name) || voters.contains(name))
+                && !leads
+                && (leader == null || now() - heard > SILENT_MILLIS / 2);
+    }
+
+    /** Goes on to a term in which another one leads, or nobody yet. */
+    void follow(long next) {
+        term = Math.max(term, next);
+        if (leads) {
+            endLead("it leads no more");
+        }
+        leader = null;
+        wait(1);
+    }
+
+    private void endLead(String why) {
+        leads = false;
+        leader = null;
+        next = null;
+        Change open = change;
+        change = null;
+        if (open != null) {
+            node.fail(open.done, why);
+        }
+        writes.forEach(write -> node.fail(write.done, "nobody knows whether it was done: " + why));
+        writes.clear();
+        wait(1);
+    }
+
+    private void lead() {
+        Members all = members();
+        int having = 0;
+        int hearing = 0;
+        for (PeerId peer : all.all()) {
+            SimulatedReplica other = peer.equals(name) ? this : node.reach(peer, group);
+            if (other == null) {
+                continue;
+            }
+            if (other.term > term) {
+                follow(other.term);
+                return;
+            }
+            boolean has = other == this || other.take(this);
+            if (all.voters().contains(peer)) {
+                hearing++;
+                having += has ? 1 : 0;
+            }
+        }
+        if (2 * hearing > all.voters().size()) {
+            heard = now();
+        } else if (now() - heard > SILENT_MILLIS) {
+            endLead("most of those who vote do not answer");
+            return;
+        }
+        if (2 * having > all.voters().size()) {
+            commit();
+        }
+        if (leads) {
+            catchUp();
+            handOver();
+        }
+    }
+
+    /** Takes what a leader sends; returns whether it has all. */
+    private boolean take(SimulatedReplica from) {
+        if (leads) {
+            endLead("another one leads");
+        }
+        term = from.term;
+        leader = from.name;
+        wait(1);
+        if (last == null) {
+            lacksMillis -= TICK_MILLIS;
+            if (lacksMillis > 0) {
+                return false;
+            }
+        }
+        node.simulation.checks.replaces(this, from);
+        last = from.last;
+        applied = from.applied;
+        alone = null;
+        return true;
+    }
+
+    private void commit() {
+        applied = last;
+        node.simulation.checks.committed(this);
+        writes.forEach(write -> node.complete(write.done, write.entry.outcome));
+        writes.clear();
+        Change open = change;
+        if (open != null && open.entry != null) {
+            change = null;
+            node.complete(open.done, null);
+        }
+        if (!members().voters().contains(name)) {
+            endLead("it was removed");
+        }
+    }
+
+    /** A member that is to vote gets all data before. */
+    private void catchUp() {
+        if (change == null || change.entry != null) {
+            return;
+        }
+        SimulatedReplica other = change.adding == null ? null : node.reach(change.adding, group);
+        if (change.adding == null || other != null && other.term <= term && other.take(this)) {
+            node.simulation.checks.changes(this, change.next);
+            if (ChangesToTwo.isOne(members().voters(), change.next.voters())) {
+                // The one change in the middle of which a single fault stops the group.
+                Moment moment = new Moment(node, "appends the change of group " + group + " to two voters", true);
+                node.after(0, () -> node.simulation.interrupter.accept(moment));
+            }
+            last = last.next(term, change.next);
+            change.entry = last;
+        } else if (other != null) {
+            change.heard = now();
+        } else if (now() - change.heard > SILENT_MILLIS) {
+            Change open = change;
+            change = null;
+            node.fail(open.done, open.adding + " does not get the data");
+        }
+    }
+
+    private void handOver() {
+        if (next == null) {
+            return;
+        }
+        SimulatedReplica other = node.reach(next, group);
+        if (other != null && other.last == last) {
+            other.stand(true);
+        } else if (now() > nextUntil) {
+            next = null;
+        }
+    }
+
+    /** Has another one lead; returns whether it is tried. */
+    boolean handOver(PeerId to) {
+        if (!leads || isChanging() || !members().voters().contains(to) || to.equals(name)) {
+            return false;
+        }
+        next = to;
+        nextUntil = now() + HAND_OVER_MILLIS;
+        return true;
+    }
+
+    /** Whether no write waits for its answer here. */
+    boolean isDrained() {
+        return !leads || applied == last;
+    }
+
+    /** While the lead is handed over it knows of none; if nobody takes over, it leads again. */
+    boolean knowsLeader() {
+        return leader != null && next == null;
+    }
+
+    private boolean takesWrites() {
+        return leads && next == null && !hasResigned;
+    }
+
+    private boolean isChanging() {
+        return change != null || applied.term != term;
+    }
+
+    /** Completes with null if nothing was done, for this one does not lead. */
+    CompletableFuture<Outcome> append(Transaction transaction) {
+        if (!takesWrites()) {
+            return CompletableFuture.completedFuture(null);
+        }
+        last = last.next(term, transaction, now());
+        CompletableFuture<Outcome> done = new CompletableFuture<>();
+        writes.add(new Write(last, done));
+        return done;
+    }
+
+    /** Clients write so much. */
+    void write(int count) {
+        if (takesWrites()) {
+            last = last.next(term, (long) count);
+        }
+    }
+
+    CompletableFuture<Void> add(PeerId peer) {
+        return members().all().contains(peer)
+                ? node.failed(peer + " is there")
+                : change(members().with(peer, true), peer);
+    }
+
+    CompletableFuture<Void> addLearner(PeerId peer) {
+        Members now = members();
+        return now.voters().contains(peer)
+                ? node.failed(peer + " votes")
+                : now.learners().contains(peer)
+                        ? CompletableFuture.completedFuture(null)
+                        : change(now.with(peer, false), null);
+    }
+
+    CompletableFuture<Void> remove(PeerId peer) {
+        Members left = members().without(peer);
+        if (ChangesToTwo.isOne(members().voters(), left.voters())
+                && left.voters().stream().anyMatch(voter -> node.reach(voter, group) == null)) {
+            return node.failed("one of the two that would be left does not answer");
+        }
+        return left.voters().isEmpty() ? node.failed("nobody would vote") : change(left, null);
+    }
+
+    private CompletableFuture<Void> change(Members wanted, @Nullable PeerId adding) {
+        if (!leads || next != null) {
+            return node.failed("it does not lead");
+        }
+        if (isChanging()) {
+            return node.failed("there is another change");
+        }
+        if (wanted.equals(members())) {
+            return CompletableFuture.completedFuture(null);
+        }
+        if (ChangesToTwo.isOne(members().voters(), wanted.voters())) {
+            node.simulation.changesToTwo.begun(this, wanted.voters());
+        }
+        change = new Change(wanted, adding, new CompletableFuture<>(), now());
+        return change.done;
+    }
+
+    /** Goes on alone, whoever was in the group. */
+    void leadAlone(List<PeerId> learners) {
+        follow(term + 1);
+        alone = new Members(List.of(name), learners);
+        standsAt = now();
+    }
+}

@@ -1,0 +1,126 @@
+package io.stave.server.cluster.control;
+
+import com.alipay.sofa.jraft.entity.PeerId;
+import io.stave.server.cluster.ReplicatedStore;
+import io.stave.server.cluster.control.Simulation.Moment;
+import io.stave.server.cluster.group.GroupContext;
+import io.stave.server.cluster.members.Report;
+import io.stave.server.cluster.route.LeaderService;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.function.BooleanSupplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * What {@link ReplicatedStore#close} does on a simulated node: hands over the lead of home, then that of one shard
+ * after the other, and ends. The controller runs until then. A node that is killed or paused gets no further.
+ */
+final class SimulatedShutdown {
+
+    /** The action by which the process ends. */
+    static final String END = "ends";
+
+    /** For each group, as in {@link LeaderService}. */
+    private static final int RESIGN_MILLIS = 1_500;
+
+    private static final int PAUSE_MILLIS = 20;
+
+    private final SimulatedNode node;
+    private final Simulation simulation;
+    private final Runnable whenEnded;
+
+    SimulatedShutdown(SimulatedNode node, Runnable whenEnded) {
+        this.node = node;
+        this.simulation = node.simulation;
+        this.whenEnded = whenEnded;
+    }
+
+    void begin() {
+        node.isStopping = true;
+        resign(node.home, () -> resign(List.copyOf(node.shards.values())));
+    }
+
+    private void resign(List<SimulatedReplica> shards) {
+        if (shards.isEmpty()) {
+            reach(END, false, this::end);
+        } else {
+            resign(shards.get(0), () -> resign(shards.subList(1, shards.size())));
+        }
+    }
+
+    /** Refuses new writes, answers those under way, and tells another voter to lead. */
+    private void resign(SimulatedReplica replica, Runnable then) {
+        if (!replica.leads) {
+            then.run();
+            return;
+        }
+        replica.hasResigned = true;
+        long deadline = simulation.now() + RESIGN_MILLIS;
+        Runnable handOver = () -> handOver(replica, deadline, then);
+        reach("refuses writes to group " + replica.group, true, () -> await(replica::isDrained, deadline, handOver));
+    }
+
+    private void handOver(SimulatedReplica replica, long deadline, Runnable then) {
+        String what = "hands over group " + replica.group;
+        reach(what, false, () -> {
+            PeerId next = replica.group == GroupContext.HOME ? furthestThatAnswers() : furthest(replica);
+            if (next != null && replica.handOver(next)) {
+                reach(what + " to " + next, true, () -> awaitLeader(replica, deadline, then));
+            } else {
+                then.run();
+            }
+        });
+    }
+
+    private void awaitLeader(SimulatedReplica replica, long deadline, Runnable then) {
+        String what = "waits for the leader of group " + replica.group;
+        await(replica::knowsLeader, deadline, () -> reach(what, true, () -> node.after(PAUSE_MILLIS, then)));
+    }
+
+    /** Home goes by what the members have said last. */
+    private @Nullable PeerId furthestThatAnswers() {
+        Map<PeerId, Report> reports = node.peers.reports();
+        Set<PeerId> silent = node.peers.silent();
+        return node.home.members().voters().stream()
+                .filter(voter -> !voter.equals(node.name) && reports.containsKey(voter) && !silent.contains(voter))
+                .max(Comparator.comparingLong(
+                        voter -> reports.get(voter).state().applied()))
+                .orElse(null);
+    }
+
+    /** For a shard the engine chooses, by the log alone: so also a voter that has just failed. */
+    private @Nullable PeerId furthest(SimulatedReplica leader) {
+        return leader.members().voters().stream()
+                .filter(voter -> !voter.equals(leader.name))
+                .max(Comparator.comparingLong(voter -> lastIndex(voter, leader.group)))
+                .orElse(null);
+    }
+
+    private long lastIndex(PeerId voter, int group) {
+        SimulatedNode other = simulation.nodes.get(voter.getEndpoint());
+        return other.hasData(group, voter) ? other.replica(group).last.index : 0;
+    }
+
+    private void end() {
+        node.stop();
+        whenEnded.run();
+        reach(END, true, () -> {});
+    }
+
+    private void await(BooleanSupplier isSo, long deadline, Runnable then) {
+        if (isSo.getAsBoolean() || simulation.now() >= deadline) {
+            then.run();
+        } else {
+            node.after(PAUSE_MILLIS, () -> await(isSo, deadline, then));
+        }
+    }
+
+    private void reach(String what, boolean isAfter, Runnable then) {
+        Moment moment = new Moment(node, what, isAfter);
+        simulation.tell("shutdown", moment);
+        simulation.interrupter.accept(moment);
+        node.whenRunning(then);
+    }
+}

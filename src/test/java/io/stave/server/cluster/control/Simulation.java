@@ -1,0 +1,269 @@
+package io.stave.server.cluster.control;
+
+import com.alipay.sofa.jraft.conf.Configuration;
+import com.alipay.sofa.jraft.entity.PeerId;
+import com.alipay.sofa.jraft.util.Endpoint;
+import io.stave.server.cluster.control.SimulatedEntry.Members;
+import io.stave.server.cluster.group.GroupContext;
+import io.stave.server.service.Offspring;
+import io.stave.server.service.Slots;
+import io.stave.server.service.Value;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.PriorityQueue;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.function.Consumer;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A cluster in one thread, with a time of its own: nodes that ask each other how they are, Raft groups, a network that
+ * delays, loses and repeats, and on each node the planners and steps of the real controller. A {@link Schedule} says
+ * what befalls it. What looks like chance depends on the seed, the time and who is concerned, so that the rest of a run
+ * stays as it was when an event is left out.
+ */
+final class Simulation {
+
+    /** Something must never be, and is. */
+    static final class Violation extends AssertionError {
+        private static final long serialVersionUID = 1;
+
+        /** What has happened before, if somebody wanted to know. */
+        transient List<String> story = List.of();
+
+        Violation(String message) {
+            super(message);
+        }
+    }
+
+    /**
+     * The moment right before or after something is done to the cluster.
+     *
+     * @param node who does it, or to whom a person does it
+     * @param what a {@link Step}, or words for what is none
+     */
+    record Moment(SimulatedNode node, Object what, boolean isAfter) {
+        @Override
+        public String toString() {
+            return (isAfter ? "after " : "before ") + node + ": " + (what instanceof Step step ? describe(step) : what);
+        }
+    }
+
+    private record Task(long time, long order, Runnable work) implements Comparable<Task> {
+        @Override
+        public int compareTo(Task other) {
+            return time != other.time ? Long.compare(time, other.time) : Long.compare(order, other.order);
+        }
+    }
+
+    final long seed;
+    final SimulationChecks checks = new SimulationChecks(this);
+    final ChangesToTwo changesToTwo = new ChangesToTwo();
+
+    /** By their addresses. */
+    final Map<Endpoint, SimulatedNode> nodes = new LinkedHashMap<>();
+
+    /** The kinds of steps that were done. */
+    final Set<Class<?>> steps = new HashSet<>();
+
+    private final PriorityQueue<Task> tasks = new PriorityQueue<>();
+    private final Map<String, SimulatedEntry> founded = new HashMap<>();
+    private final @Nullable List<String> story;
+    private long now;
+    private long order;
+    private int names = 100;
+    private long trace;
+
+    /** Until then the network takes seconds for what it does not lose. */
+    long slowUntil;
+
+    /** Whether nothing goes wrong any more. */
+    boolean isCalm;
+
+    /** When a step was begun last. */
+    long lastStep;
+
+    /** Is told which node has begun a step: that is when things go wrong. */
+    Consumer<SimulatedNode> watcher = node -> {};
+
+    /** Is told of each {@link Moment}, and may stop any node right there. */
+    Consumer<Moment> interrupter = moment -> {};
+
+    Simulation(long seed, boolean tells) {
+        this.seed = seed;
+        this.story = tells ? new ArrayList<>() : null;
+    }
+
+    long now() {
+        return now;
+    }
+
+    /** A number below a bound, for a purpose of somebody. */
+    int random(int bound, int purpose, long who) {
+        long mixed = seed * 0x9E3779B97F4A7C15L + now;
+        mixed = (mixed ^ mixed >>> 30) * 0xBF58476D1CE4E5B9L + purpose;
+        mixed = (mixed ^ mixed >>> 27) * 0x94D049BB133111EBL + who;
+        mixed = (mixed ^ mixed >>> 31) * 0x9E3779B97F4A7C15L;
+        return (int) ((mixed >>> 33) % bound);
+    }
+
+    void after(long millis, Runnable work) {
+        tasks.add(new Task(now + millis, order++, work));
+    }
+
+    /** Has time pass until something is so, or a moment has come. */
+    void run(long until) {
+        while (!tasks.isEmpty() && tasks.peek().time <= until) {
+            Task next = tasks.remove();
+            now = next.time;
+            next.work.run();
+        }
+        now = until;
+    }
+
+    /** For how many milliseconds a message is on its way; negative if it is lost. */
+    int delay(Endpoint from, Endpoint to, int purpose) {
+        long who = from.hashCode() * 31L + to.hashCode();
+        int usual = 1 + random(30, 10 + purpose, who);
+        if (isCalm || from.equals(to)) {
+            return usual;
+        }
+        int luck = random(100, 20 + purpose, who);
+        return now < slowUntil
+                ? luck < 20 ? -1 : usual + random(4_000, 30 + purpose, who)
+                : luck < 2 ? -1 : luck < 5 ? usual + random(6_000, 30 + purpose, who) : usual;
+    }
+
+    boolean connects(SimulatedNode one, SimulatedNode other) {
+        return one.isRunning() && other.isRunning() && one.side == other.side;
+    }
+
+    PeerId newName(Endpoint node) {
+        return new PeerId(node, names++);
+    }
+
+    /** What a group begins with that was made of another one's data: the same on each of its members. */
+    SimulatedEntry founded(Offspring made) {
+        return founded.computeIfAbsent(made.group() + "/" + made.index(), unused -> {
+            Configuration members = new Configuration();
+            boolean isKnown = members.parse(String.join(",", made.members()));
+            if (!isKnown) {
+                throw new Violation("nobody can read who is in shard " + made.group());
+            }
+            Value slots = Value.of(made.slots().encode(), null, made.time(), Value.NEVER, made.index());
+            return SimulatedEntry.first(
+                    made.index(),
+                    new Members(members.listPeers(), members.listLearners()),
+                    new HashMap<>(Map.of(Slots.KEY, slots)));
+        });
+    }
+
+    /** Begins a cluster of some nodes, which all vote. */
+    void found(List<SimulatedNode> first) {
+        Members members = new Members(first.stream().map(node -> node.name).toList(), List.of());
+        SimulatedEntry entry = SimulatedEntry.first(1, members, new HashMap<>());
+        for (SimulatedNode node : first) {
+            node.beFounded(entry);
+        }
+    }
+
+    /** All replicas of a group that are on a disk. */
+    List<SimulatedReplica> replicas(int group) {
+        return nodes.values().stream()
+                .map(node -> node.replica(group))
+                .filter(replica -> replica != null)
+                .toList();
+    }
+
+    /** Who leads a group, as most of its members see it. */
+    @Nullable
+    SimulatedReplica leader(int group) {
+        return replicas(group).stream()
+                .filter(replica -> replica.leads && replica.node.isRunning())
+                .max(Comparator.comparingLong(replica -> replica.term))
+                .orElse(null);
+    }
+
+    /** Who votes in a group by the newest log, which counts in Raft before it is acknowledged. */
+    List<PeerId> newestVoters(int group) {
+        SimulatedEntry newest = checks.acknowledged(group);
+        for (SimulatedReplica replica : replicas(group)) {
+            if (replica.last != null && replica.node.isReachable() && replica.last.isAsNewAs(newest)) {
+                newest = replica.last;
+            }
+        }
+        return newest.members.voters();
+    }
+
+    /** The numbers of all groups that there are. */
+    Iterable<Integer> groups() {
+        TreeSet<Integer> groups = new TreeSet<>(List.of(GroupContext.HOME));
+        nodes.values().forEach(node -> groups.addAll(node.shards.keySet()));
+        return groups;
+    }
+
+    void begun(SimulatedNode node, Step step) {
+        lastStep = now;
+        trace = trace * 31 + now * 17 + step.getClass().getSimpleName().hashCode() + node.number;
+        tell(node, describe(step));
+        watcher.accept(node);
+    }
+
+    private static String describe(Step step) {
+        return step instanceof ShardStep.Both both
+                ? describe(both.first()) + ", then " + describe(both.then())
+                : step instanceof ShardStep.Save save
+                        ? "Save["
+                                + save.map().parts().stream()
+                                        .map(part -> part.number() + ": " + part.slots() + " " + part.all()
+                                                + (part.into() == 0 ? "" : " into " + part.into())
+                                                + (part.parent() == 0 ? "" : " of " + part.parent()))
+                                        .collect(Collectors.joining("; "))
+                                + "] leaving " + save.map().leaving()
+                        : step.toString();
+    }
+
+    void done(Step step) {
+        kinds(step).forEach(steps::add);
+    }
+
+    /** The kind of a step, and of those that it consists of. */
+    static Stream<Class<?>> kinds(Step step) {
+        Stream<Class<?>> parts = step instanceof ShardStep.Both both
+                ? Stream.concat(kinds(both.first()), kinds(both.then()))
+                : step instanceof NodeStep.Change ? Stream.of(NodeStep.Return.class) : Stream.empty();
+        return Stream.concat(Stream.of(step.getClass()), parts);
+    }
+
+    /** All kinds of steps that a controller takes: {@link ShardStep.Wait} stays among the planners. */
+    static Set<Class<?>> allKinds() {
+        return Stream.of(Step.class.getPermittedSubclasses())
+                .flatMap(kind -> Stream.of(kind.getPermittedSubclasses()))
+                .filter(kind -> kind != ShardStep.Wait.class)
+                .collect(Collectors.toSet());
+    }
+
+    /** What tells one run from another. */
+    long trace() {
+        return trace;
+    }
+
+    void tell(Object who, Object what) {
+        if (story != null) {
+            String text = String.format("%7.2f s  %s: %s", now / 1_000.0, who, what);
+            story.add(text.replaceAll("10\\.0\\.0\\.(\\d+):7380", "$1"));
+        }
+    }
+
+    /** What has happened, if somebody wanted to know. */
+    List<String> story() {
+        return story == null ? List.of() : story;
+    }
+}

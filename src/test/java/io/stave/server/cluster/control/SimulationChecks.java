@@ -1,0 +1,397 @@
+package io.stave.server.cluster.control;
+
+import com.alipay.sofa.jraft.entity.PeerId;
+import com.alipay.sofa.jraft.util.Endpoint;
+import io.stave.server.cluster.control.SimulatedEntry.Members;
+import io.stave.server.cluster.control.Simulation.Violation;
+import io.stave.server.cluster.group.GroupContext;
+import io.stave.server.cluster.route.ShardMap;
+import io.stave.server.cluster.route.ShardMap.Part;
+import io.stave.server.service.Offspring;
+import io.stave.server.service.Slots;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+import org.jspecify.annotations.Nullable;
+
+/** What must never happen in a {@link Simulation}, looked for after each event that could bring it about. */
+final class SimulationChecks {
+
+    /** What nodes know of each other may be so old when a step takes effect: who was lost later is nobody's fault. */
+    private static final int OLD_NEWS_MILLIS = 20_000;
+
+    private final Simulation simulation;
+
+    /** The last entry of each group that was acknowledged. */
+    private final Map<Integer, SimulatedEntry> acknowledged = new TreeMap<>();
+
+    /** The groups that are to be made, and the one of whose data. */
+    private final Map<Integer, Integer> parents = new HashMap<>();
+
+    private final Map<Integer, Long> bytes = new HashMap<>();
+
+    /** Nodes that were removed, or without which the cluster has gone on. */
+    private final Set<PeerId> gone = new HashSet<>();
+
+    /** Those of them without which the cluster has gone on. */
+    private final Set<PeerId> lost = new HashSet<>();
+
+    /** So many shards somebody was promised. */
+    private int wantedShards;
+
+    /** The region that somebody was told is the primary one; null if that may have changed since. */
+    private @Nullable String primary;
+
+    /** How often the cluster has gone on without nodes: from then on, data may be lost that they had. */
+    private long epoch;
+
+    SimulationChecks(Simulation simulation) {
+        this.simulation = simulation;
+    }
+
+    private static void fail(String message) {
+        throw new Violation(message);
+    }
+
+    @Nullable
+    SimulatedEntry acknowledged(int group) {
+        return acknowledged.get(group);
+    }
+
+    /** The groups that have acknowledged something. */
+    Set<Integer> groups() {
+        return acknowledged.keySet();
+    }
+
+    long bytes(int group) {
+        return bytes.getOrDefault(group, 0L);
+    }
+
+    void grow(int group, long to) {
+        bytes.put(group, to);
+    }
+
+    private boolean isOld(SimulatedReplica replica) {
+        return replica.node.epochs.number() < epoch;
+    }
+
+    /** A replica leads from now on. */
+    void elected(SimulatedReplica leader) {
+        SimulatedEntry last = acknowledged.get(leader.group);
+        if (last != null && !isOld(leader) && !leader.last.has(last)) {
+            fail(leader.name + " leads group " + leader.group + " without what was acknowledged");
+        }
+    }
+
+    /** A replica takes the log of its leader. */
+    void replaces(SimulatedReplica replica, SimulatedReplica leader) {
+        if (replica.applied != null && !leader.last.has(replica.applied) && epoch == 0) {
+            fail(replica.name + " of group " + replica.group + " has applied what its leader does not have");
+        }
+    }
+
+    /** A majority has the log of a leader. */
+    void committed(SimulatedReplica leader) {
+        if (isOld(leader)) {
+            return;
+        }
+        int group = leader.group;
+        SimulatedEntry now = leader.applied;
+        SimulatedEntry before = acknowledged.get(group);
+        if (before == now) {
+            return; // Most of what a leader sends is no entry.
+        }
+        if (before != null && !now.has(before)) {
+            fail("group " + group + " has lost what was acknowledged");
+        }
+        if (before == null || before.members == now.members) {
+            acknowledged.put(group, now);
+        } else {
+            around("group " + group + " goes on with " + now.members, () -> acknowledged.put(group, now));
+        }
+        if (before == null || before.records != now.records) {
+            noteOffspring(group, now);
+            checkSlots();
+        }
+        if (group == GroupContext.HOME && before != null) {
+            if (before.members != now.members) {
+                checkRemoved(before.members, now);
+            }
+            checkWishes(before, now);
+        }
+    }
+
+    private void noteOffspring(int group, SimulatedEntry now) {
+        now.records.offspring().forEach(made -> parents.putIfAbsent(made.group(), group));
+    }
+
+    /** A replica was made of the data of another group. */
+    void made(SimulatedReplica replica, Offspring offspring) {
+        if (replica.last != null && !isOld(replica)) {
+            acknowledged.putIfAbsent(offspring.group(), replica.last);
+        }
+    }
+
+    /** Each slot belongs to one shard: one that has it, or one that is to be made of its parent's data. */
+    private void checkSlots() {
+        if (epoch > 0) {
+            return; // A shard may have forgotten that it was divided, until it is told again.
+        }
+        List<Slots> owned = new ArrayList<>();
+        acknowledged.forEach((group, entry) -> {
+            owned.add(entry.records.slots());
+            entry.records.offspring().stream()
+                    .filter(made -> !acknowledged.containsKey(made.group()))
+                    .forEach(made -> owned.add(made.slots()));
+        });
+        checkWhole(owned, "shards");
+        ShardMap map = acknowledged.get(GroupContext.HOME).records.map();
+        checkWhole(map.parts().stream().map(Part::slots).toList(), "map");
+    }
+
+    private static void checkWhole(List<Slots> all, String where) {
+        int next = 0;
+        List<Slots> sorted = all.stream()
+                .filter(slots -> slots.count() > 0)
+                .sorted(Comparator.comparingInt(Slots::from))
+                .toList();
+        for (Slots slots : sorted) {
+            if (slots.from() != next) {
+                fail("slots belong to nobody or to two in the " + where + ": " + sorted);
+            }
+            next = slots.to();
+        }
+        if (next != Slots.COUNT) {
+            fail("the last slots belong to nobody in the " + where + ": " + sorted);
+        }
+    }
+
+    /** Somebody was told that there will be so many shards. */
+    void promised(int shards) {
+        wantedShards = Math.max(wantedShards, shards);
+    }
+
+    /** Somebody was told which region is the primary one, or null: he wants another one. */
+    void promised(@Nullable String region) {
+        primary = region;
+    }
+
+    /** The region that is to be the primary one; null if nobody knows. */
+    @Nullable
+    String primary() {
+        return epoch == 0 ? primary : null;
+    }
+
+    private void checkWishes(SimulatedEntry before, SimulatedEntry now) {
+        ShardMap map = now.records.map();
+        if (epoch == 0 && map.wanted() < wantedShards) {
+            fail("the cluster has forgotten that it is to have " + wantedShards + " shards");
+        }
+        List<String> leaving = map.leaving();
+        if (leaving.size() > before.records.map().leaving().size()
+                && now.members.voters().stream().allMatch(node -> leaving.contains(node.toString()))) {
+            fail("all nodes that vote are to leave: " + leaving);
+        }
+        if (now.members.all().stream()
+                .noneMatch(node -> now.records.regions().of(node).equals(primary))) {
+            primary = null; // Nobody is left there.
+        }
+        for (PeerId member : now.members.all()) {
+            SimulatedNode node = simulation.nodes.get(member.getEndpoint());
+            if (node.name.equals(member) && node.forms < now.records.forms()) {
+                fail(node + " cannot read forms that the cluster has begun to use");
+            }
+        }
+    }
+
+    private void checkRemoved(Members before, SimulatedEntry now) {
+        String changing = now.records.regions().changing();
+        gone.removeIf(node -> now.members.all().contains(node) && !lost.contains(node));
+        for (PeerId node : before.all()) {
+            if (!now.members.all().contains(node) && !node.toString().equals(changing) && !gone.contains(node)) {
+                around(node + " leaves the cluster", () -> gone.add(node));
+            }
+        }
+    }
+
+    /** The cluster goes on without some nodes, because somebody wants it. */
+    void lost(List<PeerId> nodes) {
+        epoch++;
+        lost.addAll(nodes);
+        gone.addAll(nodes);
+    }
+
+    /** A group goes on with what one replica has. */
+    void goesOnAlone(SimulatedReplica left) {
+        SimulatedEntry last = acknowledged.get(left.group);
+        if (last != null && last.members.voters().equals(List.of(left.name))) {
+            return; // It was told twice.
+        }
+        if (left.group != GroupContext.HOME && last != null && isAlive(left.group) && !isOneOfTwo(left, last)) {
+            fail("group " + left.group + " goes on with one replica, though most of them are left");
+        }
+        acknowledged.put(left.group, left.last);
+        // What was made of its data is made again, if only the lost nodes have it.
+        parents.forEach((group, parent) -> {
+            if (parent == left.group
+                    && simulation.replicas(group).stream()
+                            .allMatch(replica -> replica.last == null || replica(replica.name, group) == null)) {
+                acknowledged.remove(group);
+            }
+        });
+    }
+
+    /** Whether a replica has all that was acknowledged, and behind it a change to two voters, of which one is lost. */
+    private boolean isOneOfTwo(SimulatedReplica left, SimulatedEntry last) {
+        List<PeerId> voters = left.last.members.voters();
+        return left.last.has(last)
+                && voters.size() == 2
+                && voters.stream().anyMatch(voter -> isGone(voter.getEndpoint()));
+    }
+
+    /** Does something that may cost a group its data. */
+    void around(String what, Runnable change) {
+        List<Integer> alive =
+                acknowledged.keySet().stream().filter(this::isAlive).toList();
+        List<Integer> toBeMade = parents.keySet().stream()
+                .filter(group -> !acknowledged.containsKey(group) && canBeMade(group))
+                .toList();
+        change.run();
+        for (int group : alive) {
+            if (!isAlive(group)) {
+                fail("group " + group + " loses its majority: " + what);
+            }
+        }
+        for (int group : toBeMade) {
+            if (!canBeMade(group)) {
+                fail("group " + group + " cannot be made any more: " + what);
+            }
+        }
+    }
+
+    private boolean isGone(Endpoint node) {
+        return gone.stream()
+                .anyMatch(one -> one.getEndpoint().equals(node)
+                        && simulation.nodes.get(node).name.equals(one));
+    }
+
+    private @Nullable SimulatedReplica replica(PeerId name, int group) {
+        SimulatedReplica there = simulation.nodes.get(name.getEndpoint()).replica(group);
+        return there == null || !there.name.equals(name) || there.stopped || isGone(name.getEndpoint()) ? null : there;
+    }
+
+    /** Whether most of those who vote in a group have data, and one has all that was acknowledged. */
+    boolean isAlive(int group) {
+        SimulatedEntry last = acknowledged.get(group);
+        List<PeerId> voters = last.members.voters();
+        int having = 0;
+        boolean hasAll = false;
+        for (PeerId voter : voters) {
+            SimulatedReplica there = replica(voter, group);
+            having += there != null && there.last != null || mayBeMade(voter, group) ? 1 : 0;
+            hasAll |= there != null && there.last != null && there.last.has(last);
+        }
+        return hasAll && 2 * having > voters.size();
+    }
+
+    /** Whether a replica may still be made of its parent's data, and its node hears of it. */
+    private boolean mayBeMade(PeerId voter, int group) {
+        Integer parent = parents.get(group);
+        SimulatedReplica from =
+                parent == null || !simulation.nodes.get(voter.getEndpoint()).mayMake(group)
+                        ? null
+                        : replica(voter, parent);
+        return from != null
+                && from.last != null
+                && (acknowledged.get(parent).members.all().contains(voter)
+                        || from.applied.records.offspring().stream().anyMatch(made -> made.group() == group));
+    }
+
+    /** Whether all groups have their data without what a node has, of one group or of all. */
+    boolean survives(SimulatedNode node, int group) {
+        Set<PeerId> before = Set.copyOf(gone);
+        List<Integer> alive =
+                acknowledged.keySet().stream().filter(this::isAlive).toList();
+        if (alive.size() < acknowledged.size()) {
+            return false;
+        }
+        gone.add(node.name);
+        boolean all = acknowledged.keySet().stream()
+                        .filter(one -> group == 0 || one == group)
+                        .allMatch(one -> isAlive(one) && areLeft(one))
+                && parents.keySet().stream().allMatch(one -> acknowledged.containsKey(one) || canBeMade(one));
+        gone.clear();
+        gone.addAll(before);
+        return all;
+    }
+
+    /** Whether a change of the members that is under way, or was given up, needs nobody who is lost. */
+    private boolean areLeft(int group) {
+        return simulation.replicas(group).stream()
+                .filter(replica -> replica.last != null && replica(replica.name, group) != null)
+                .map(replica -> replica.members().voters())
+                .allMatch(voters -> 2
+                                * voters.stream()
+                                        .filter(voter -> replica(voter, group) != null)
+                                        .count()
+                        > voters.size());
+    }
+
+    /** Whether some of the data of all groups is on other nodes than these. */
+    boolean isLeftWithout(List<SimulatedNode> nodes) {
+        return acknowledged.keySet().stream().allMatch(group -> simulation.replicas(group).stream()
+                .anyMatch(replica -> replica.last != null
+                        && replica(replica.name, group) != null
+                        && acknowledged.get(group).members.all().contains(replica.name)
+                        && !nodes.contains(replica.node)));
+    }
+
+    private boolean canBeMade(int group) {
+        int parent = parents.get(group);
+        SimulatedEntry last = acknowledged.get(parent);
+        Offspring made = last.records.offspring().stream()
+                .filter(one -> one.group() == group)
+                .findFirst()
+                .orElse(null);
+        if (made == null) {
+            return false;
+        }
+        List<PeerId> voters = simulation.founded(made).members.voters();
+        return 2 * voters.stream().filter(voter -> mayBeMade(voter, group)).count() > voters.size();
+    }
+
+    /** A leader changes who is in its group: those who are left must be enough to go on. */
+    void changes(SimulatedReplica leader, Members next) {
+        if (isOld(leader)) {
+            return;
+        }
+        List<PeerId> before = leader.members().voters();
+        List<PeerId> after = next.voters();
+        if (answering(leader, before, before) && !answering(leader, after, after)) {
+            fail("group " + leader.group + " of " + before + " has to wait for who was lost, as " + after);
+        }
+        // Two need each other, and there is no other way from one to three.
+        if (before.size() > 1 && answering(leader, before, before) && !answering(leader, before, after)) {
+            fail("group " + leader.group + " of " + before + " needs who has just come, as " + after);
+        }
+    }
+
+    /** Whether those of some who may answer are a majority of the voters. */
+    private boolean answering(SimulatedReplica leader, List<PeerId> some, List<PeerId> voters) {
+        long count = voters.stream()
+                .filter(voter -> some.contains(voter) && mayAnswer(leader, voter))
+                .count();
+        return 2 * count > voters.size();
+    }
+
+    private boolean mayAnswer(SimulatedReplica leader, PeerId voter) {
+        SimulatedNode node = simulation.nodes.get(voter.getEndpoint());
+        boolean isNews = simulation.now() - Math.max(node.changed, leader.node.changed) < OLD_NEWS_MILLIS;
+        return isNews || replica(voter, leader.group) != null && simulation.connects(leader.node, node);
+    }
+}

@@ -1,0 +1,67 @@
+package io.stave.server.cluster.control;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.stave.Proof;
+import io.stave.server.cluster.control.Simulation.Violation;
+import java.util.HashSet;
+import java.util.Set;
+import java.util.stream.Collectors;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+
+/** The planners and steps of the controller, whatever befalls the cluster. */
+@Tag("proof")
+class SimulationTest {
+
+    private static final long SEED = Long.getLong("stave.simulation.seed", 0);
+
+    /** One schedule alone where its seed is given. */
+    private static final int RUNS = Integer.getInteger(
+            "stave.simulation.runs",
+            System.getProperty("stave.simulation.seed") == null ? Proof.of(500, 1_000, 1_000_000) : 1);
+
+    private static Simulation run(long seed) {
+        SimulationSchedule schedule = SimulationSchedule.of(seed);
+        try {
+            return schedule.run(false);
+        } catch (Violation e) {
+            throw new AssertionError(explain(schedule.shortened(), e), e);
+        }
+    }
+
+    private static String explain(SimulationSchedule shortened, Violation found) {
+        String story;
+        try {
+            Simulation unused = shortened.run(true);
+            story = "";
+        } catch (Violation e) {
+            story = String.join("\n", e.story) + "\n" + e.getMessage();
+        }
+        return found.getMessage() + "\n\nRepeat it with -Dstave.simulation.seed=" + shortened.seed()
+                + "\n\nThese events are enough:\n"
+                + shortened.events().stream().map(Object::toString).collect(Collectors.joining("\n"))
+                + "\n\nWhat happens then:\n" + story;
+    }
+
+    /** A new kind of step has to be met too: if no schedule needs it, {@link SimulationSchedule} lacks an event. */
+    @Test
+    void nothingIsLostAndAllComesToRestByEachKindOfStep() {
+        Set<Class<?>> taken = new HashSet<>();
+        for (long seed = SEED; seed < SEED + RUNS; seed++) {
+            taken.addAll(run(seed).steps);
+        }
+        if (RUNS > 1) {
+            assertEquals(Simulation.allKinds(), taken);
+        }
+    }
+
+    @Test
+    void aSeedRepeatsARun() {
+        for (long seed = 0; seed < 5; seed++) {
+            assertEquals(run(seed).trace(), run(seed).trace());
+        }
+        assertTrue(run(1).trace() != run(2).trace());
+    }
+}

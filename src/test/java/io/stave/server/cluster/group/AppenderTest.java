@@ -1,0 +1,51 @@
+package io.stave.server.cluster.group;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertNull;
+
+import io.stave.server.replica.codec.Answer;
+import io.stave.server.replica.codec.TransactionForm;
+import io.stave.server.service.Command;
+import io.stave.server.service.Command.Put;
+import io.stave.server.service.Condition;
+import io.stave.server.service.ServiceException.Reason;
+import io.stave.server.service.Transaction;
+import io.stave.server.service.Transaction.Outcome;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.Test;
+
+/** What a node that leads gives to the engine, and what it answers when time has gone on. */
+class AppenderTest extends TestLeader {
+
+    /** A lock for a minute. */
+    private static final Transaction LOCK = Transaction.of(
+            new Put(KEY, new byte[1], null, Command.in(TimeUnit.MINUTES.toMillis(1)), Condition.ABSENT, false));
+
+    private CompletableFuture<Answer> answerAfter(long seconds) {
+        CompletableFuture<Answer> answer = appender.append(TransactionForm.encode(LOCK), LOCK);
+        nanos += TimeUnit.SECONDS.toNanos(seconds);
+        ((Proposal) log.remove().getDone()).applied(Answer.of(new Outcome(true, -1, List.of())));
+        return answer;
+    }
+
+    /** The next leader may have given it to somebody else by now. */
+    @Test
+    void aLateAnswerAboutALockIsGivenByWhoStillLeads() {
+        assertNull(answerAfter(9).join().refusal());
+        leads = false;
+        assertNull(answerAfter(0).join().refusal());
+        assertEquals(Reason.OUTCOME_UNKNOWN, answerAfter(9).join().refusal().reason());
+    }
+
+    /** Its sender has taken the write itself, or told his client that nothing was done. */
+    @Test
+    void whatItsSenderHasGivenUpDoesNotComeIntoTheLog() {
+        byte[] entry = TransactionForm.encode(LOCK);
+        TransactionForm.expire(entry, 1);
+        CompletableFuture<Answer> answer = appender.append(entry, LOCK);
+        assertEquals(0, log.size());
+        assertNull(answer.join());
+    }
+}

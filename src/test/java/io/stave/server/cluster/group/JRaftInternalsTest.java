@@ -1,0 +1,196 @@
+package io.stave.server.cluster.group;
+
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertInstanceOf;
+import static org.junit.jupiter.api.Assertions.assertNull;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import com.alipay.sofa.jraft.Iterator;
+import com.alipay.sofa.jraft.NodeManager;
+import com.alipay.sofa.jraft.RaftServiceFactory;
+import com.alipay.sofa.jraft.conf.Configuration;
+import com.alipay.sofa.jraft.core.NodeImpl;
+import com.alipay.sofa.jraft.core.State;
+import com.alipay.sofa.jraft.core.StateMachineAdapter;
+import com.alipay.sofa.jraft.entity.PeerId;
+import com.alipay.sofa.jraft.entity.Task;
+import com.alipay.sofa.jraft.option.BootstrapOptions;
+import com.alipay.sofa.jraft.rpc.RpcRequests.RequestVoteRequest;
+import com.alipay.sofa.jraft.rpc.RpcRequests.RequestVoteResponse;
+import com.alipay.sofa.jraft.storage.snapshot.SnapshotReader;
+import com.alipay.sofa.jraft.util.Endpoint;
+import com.google.protobuf.Message;
+import io.stave.Stave;
+import io.stave.server.cluster.NetworkTest;
+import io.stave.server.cluster.TestNodes;
+import io.stave.server.cluster.machine.Machine;
+import io.stave.server.cluster.wire.Authority;
+import io.stave.server.cluster.wire.Listener;
+import io.stave.server.cluster.wire.Network;
+import io.stave.server.cluster.wire.TransferPace;
+import java.io.InputStream;
+import java.nio.ByteBuffer;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Whether the Raft engine still works inside as {@link JRaftInternals} has it, on a node that is in no group. */
+class JRaftInternalsTest {
+
+    private static final PeerId SELF = new PeerId("127.0.0.1", 1);
+
+    @TempDir
+    Path directory;
+
+    private GroupContext context;
+    private Network network;
+    private Stave log;
+    private NodeImpl node;
+
+    @BeforeEach
+    void start() throws Exception {
+        context = GroupContext.of(
+                1,
+                directory,
+                SELF,
+                NodeContext.of(directory, Runnable::run, Machine.of(directory), Map.of(), ""),
+                () -> {});
+        network = new Network(Authority.create().issue("127.0.0.1"));
+        log = Stave.open(directory.resolve("entries"));
+        node = (NodeImpl) RaftServiceFactory.createRaftNode(context.name(), SELF);
+        NodeManager.getInstance().addAddress(SELF.getEndpoint());
+        MemberOptions options = MemberOptions.of(context, new RaftLog(log, 1), network, List::of);
+        options.setFsm(ReplicaMachine.founding(directory));
+        assertTrue(node.init(options));
+    }
+
+    @AfterEach
+    void stop() throws Exception {
+        node.shutdown();
+        node.join();
+        boolean unused = NodeManager.getInstance().removeAddress(SELF.getEndpoint());
+        log.close();
+        network.close();
+    }
+
+    @Test
+    void anEntryThatNobodyLeadsIsNotTaken() {
+        Proposal proposal = new Proposal(new TransferPace(System::nanoTime));
+        node.apply(new Task(ByteBuffer.allocate(1), proposal));
+        assertNull(proposal.answer().orTimeout(1, TimeUnit.MINUTES).join());
+    }
+
+    @Test
+    void itStillSaysSoOfAllEntriesThatItHasNotTaken() throws Exception {
+        try (InputStream type = NodeImpl.class.getResourceAsStream("NodeImpl.class")) {
+            String constants = new String(type.readAllBytes(), ISO_8859_1);
+            for (String text : JRaftInternals.NOT_TAKEN) {
+                assertTrue(constants.contains(text), text);
+            }
+        }
+    }
+
+    @Test
+    void aRequestForVotesRaisesTheTerm() {
+        RequestVoteResponse answer = (RequestVoteResponse) JRaftInternals.raiseTerm(node, context, 1L << 32);
+        assertEquals(1L << 32, answer.getTerm());
+        assertEquals(State.STATE_FOLLOWER, node.getNodeState());
+    }
+
+    /** Asks through a listener, as another node does. */
+    private boolean grantsPreVote(NodeImpl voter, long lastIndex) throws Exception {
+        RequestVoteRequest request = RequestVoteRequest.newBuilder()
+                .setGroupId(voter.getGroupId())
+                .setServerId("127.0.0.1:3")
+                .setPeerId(SELF.toString())
+                .setTerm(100)
+                .setLastLogTerm(1)
+                .setLastLogIndex(lastIndex)
+                .setPreVote(true)
+                .build();
+        Endpoint at = new Endpoint("127.0.0.1", NetworkTest.freePort());
+        Listener listener = new Listener(network, at);
+        listener.serveEngine();
+        network.introduced(PeerId.parsePeer(request.getServerId()).getEndpoint());
+        assertTrue(listener.init(null));
+        try {
+            CompletableFuture<Message> reply = new CompletableFuture<>();
+            TestNodes.until(
+                    () -> { // again if a stall has outlasted a time limit of the connection
+                        CompletableFuture<Boolean> answered = new CompletableFuture<>();
+                        network.call(
+                                at,
+                                request,
+                                60_000,
+                                (answer, failure) -> answered.complete(answer != null && reply.complete(answer)));
+                        return answered.join();
+                    });
+            return assertInstanceOf(RequestVoteResponse.class, reply.join()).getGranted();
+        } finally {
+            listener.shutdown();
+        }
+    }
+
+    @Test
+    void aVoterJudgesAnUnknownCandidateByItsLog() throws Exception {
+        assertFalse(grantsPreVote(node, 10), "a node that is in no group has no vote");
+        node.shutdown();
+        node.join();
+        log.close();
+        log = context.node().log().open();
+        Stave.open(ReplicaMachine.data(directory)).close();
+        Member.found(context, new Configuration(List.of(SELF, new PeerId("127.0.0.1", 2))), 5);
+        node = (NodeImpl) RaftServiceFactory.createRaftNode(context.name(), SELF);
+        MemberOptions options = MemberOptions.of(context, new RaftLog(log, 1), network, List::of);
+        options.setFsm(new StateMachineAdapter() {
+            @Override
+            public void onApply(Iterator entries) {
+                throw new AssertionError("nobody leads");
+            }
+
+            @Override
+            public boolean onSnapshotLoad(SnapshotReader reader) {
+                return true;
+            }
+        });
+        assertTrue(node.init(options));
+        assertTrue(grantsPreVote(node, 10));
+        assertFalse(grantsPreVote(node, 4), "its log is shorter");
+    }
+
+    @Test
+    void foundingAGroupLeavesNoThread() throws Exception {
+        Set<Thread> before = Thread.getAllStackTraces().keySet();
+        BootstrapOptions options = new BootstrapOptions();
+        options.setGroupId("founded");
+        options.setGroupConf(new Configuration(List.of(SELF)));
+        options.setFsm(ReplicaMachine.founding(directory));
+        options.setServiceFactory(MemberOptions.storage(new RaftLog(log, 2)));
+        options.setLogUri("log");
+        options.setRaftMetaUri(directory.resolve("other-votes").toString());
+        assertTrue(JRaftInternals.bootstrap(options));
+        for (Thread thread : Thread.getAllStackTraces().keySet()) {
+            if (!before.contains(thread) && thread.getName().startsWith("JRaft-LogManager")) {
+                thread.join(TimeUnit.MINUTES.toMillis(1));
+                assertFalse(thread.isAlive());
+            }
+        }
+    }
+
+    @Test
+    void theTimeForElectionsChangesWhileItRuns() {
+        JRaftInternals.setElectionMillis(node, 4_321, 10);
+        assertEquals(4_321, node.getOptions().getElectionTimeoutMs());
+        assertFalse(JRaftInternals.transferLead(node, PeerId.ANY_PEER, 100).isOk());
+        assertEquals(4_321, node.getOptions().getElectionTimeoutMs());
+    }
+}

@@ -1,0 +1,76 @@
+package io.stave.server.cluster.group;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import com.alipay.sofa.jraft.Node;
+import com.alipay.sofa.jraft.Status;
+import com.alipay.sofa.jraft.closure.ReadIndexClosure;
+import com.alipay.sofa.jraft.error.RaftError;
+import java.lang.reflect.Proxy;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Queue;
+import org.junit.jupiter.api.Test;
+
+/** Who asks when a node is up to date. */
+class ReadIndexTest {
+
+    private final Queue<ReadIndexClosure> questions = new ArrayDeque<>();
+    private final List<Integer> done = new ArrayList<>();
+    private boolean isShortOfMemory;
+    private final ReadIndex index = new ReadIndex((Node)
+            Proxy.newProxyInstance(Node.class.getClassLoader(), new Class<?>[] {Node.class}, (node, method, given) -> {
+                assertEquals("readIndex", method.getName());
+                questions.add((ReadIndexClosure) given[1]);
+                if (isShortOfMemory) {
+                    throw new OutOfMemoryError();
+                }
+                return null;
+            }));
+
+    private void read(int number) {
+        var unused = index.reached().whenComplete((status, failure) -> done.add(failure == null ? number : -number));
+    }
+
+    private void answer(Status status) {
+        questions.remove().run(status);
+    }
+
+    @Test
+    void oneQuestionDoesForAllWhoCameBeforeItAndTheyReadInTheirOrder() {
+        read(1);
+        read(2);
+        read(3);
+        read(4);
+        assertEquals(1, questions.size());
+        answer(Status.OK());
+        assertEquals(List.of(1), done);
+        read(5);
+        assertEquals(1, questions.size());
+        answer(Status.OK());
+        assertEquals(List.of(1, 2, 3, 4), done);
+        answer(new Status(RaftError.EPERM, "no leader"));
+        assertEquals(List.of(1, 2, 3, 4, -5), done);
+        assertTrue(questions.isEmpty());
+        read(6);
+        answer(Status.OK());
+        assertEquals(List.of(1, 2, 3, 4, -5, 6), done);
+    }
+
+    /** Or all reads behind it would wait for ever. */
+    @Test
+    void aQuestionForWhichThereIsNoMemoryDoesNotHoldUpTheNext() {
+        isShortOfMemory = true;
+        assertTrue(index.reached().isCompletedExceptionally());
+        isShortOfMemory = false;
+        read(2);
+        answer(new Status(RaftError.ETIMEDOUT, "the first one"));
+        read(3);
+        assertEquals(List.of(), done);
+        answer(Status.OK());
+        answer(Status.OK());
+        assertEquals(List.of(2, 3), done);
+    }
+}

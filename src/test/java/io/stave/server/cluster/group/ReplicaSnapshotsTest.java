@@ -1,0 +1,209 @@
+package io.stave.server.cluster.group;
+
+import static org.junit.jupiter.api.Assertions.assertArrayEquals;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertNotNull;
+import static org.junit.jupiter.api.Assertions.assertNull;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import com.alipay.sofa.jraft.Status;
+import com.alipay.sofa.jraft.entity.LocalFileMetaOutter.LocalFileMeta;
+import com.alipay.sofa.jraft.entity.LocalStorageOutter.LocalSnapshotPbMeta;
+import com.alipay.sofa.jraft.entity.LocalStorageOutter.LocalSnapshotPbMeta.File;
+import com.alipay.sofa.jraft.entity.RaftOutter.SnapshotMeta;
+import com.alipay.sofa.jraft.error.RaftError;
+import com.alipay.sofa.jraft.option.RaftOptions;
+import com.alipay.sofa.jraft.option.SnapshotCopierOptions;
+import com.alipay.sofa.jraft.rpc.RaftClientService;
+import com.alipay.sofa.jraft.rpc.RpcRequests.GetFileRequest;
+import com.alipay.sofa.jraft.rpc.RpcRequests.GetFileResponse;
+import com.alipay.sofa.jraft.rpc.RpcResponseClosure;
+import com.alipay.sofa.jraft.storage.FileService;
+import com.alipay.sofa.jraft.storage.snapshot.SnapshotCopier;
+import com.alipay.sofa.jraft.storage.snapshot.SnapshotReader;
+import com.alipay.sofa.jraft.storage.snapshot.SnapshotWriter;
+import com.alipay.sofa.jraft.util.Endpoint;
+import io.stave.server.cluster.wire.FileTransfer;
+import io.stave.server.cluster.wire.FileTransfer.Wanted;
+import java.io.IOException;
+import java.lang.reflect.Proxy;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Random;
+import java.util.concurrent.atomic.AtomicLong;
+import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+class ReplicaSnapshotsTest {
+
+    private static final int LENGTH = 8 << 20;
+
+    @TempDir
+    Path root;
+
+    private final List<String> damage = new ArrayList<>();
+    private ReplicaSnapshots there;
+    private ReplicaSnapshots here;
+
+    /** How many bytes were sent, and how many more will be until the other node is lost. */
+    private final AtomicLong sent = new AtomicLong();
+
+    private final AtomicLong more = new AtomicLong(Long.MAX_VALUE);
+
+    @BeforeEach
+    void begin() throws IOException {
+        there = open("there");
+        there.setServerAddr(new Endpoint("127.0.0.1", 1));
+        here = open("here");
+        for (int file = 0; file < 3; file++) {
+            byte[] content = new byte[LENGTH];
+            new Random(file).nextBytes(content);
+            Files.write(Files.createDirectories(root.resolve("store")).resolve(file + ".seg"), content);
+        }
+        take(there, 10);
+    }
+
+    private ReplicaSnapshots open(String name) {
+        ReplicaSnapshots snapshots =
+                new ReplicaSnapshots(root.resolve(name), bytes -> bytes, new RaftOptions(), Runnable::run, damage::add);
+        assertTrue(snapshots.init(null));
+        return snapshots;
+    }
+
+    /** Takes a snapshot that shares its files with the store. */
+    private void take(ReplicaSnapshots snapshots, long index) throws IOException {
+        SnapshotWriter writer = snapshots.create();
+        ReplicaFiles.link(root.resolve("store"), Path.of(writer.getPath(), "data"));
+        ReplicaSnapshots.describe(writer, "data");
+        assertTrue(writer.saveMeta(SnapshotMeta.newBuilder()
+                .setLastIncludedIndex(index)
+                .setLastIncludedTerm(1)
+                .build()));
+        writer.close();
+    }
+
+    private @Nullable Object answer(Object[] arguments) {
+        GetFileRequest request = (GetFileRequest) arguments[1];
+        @SuppressWarnings("unchecked")
+        RpcResponseClosure<GetFileResponse> closure = (RpcResponseClosure<GetFileResponse>) arguments[3];
+        if (FileService.getInstance().handleGetFile(request, null) instanceof GetFileResponse answer
+                && more.addAndGet(-answer.getData().size()) >= 0) {
+            sent.addAndGet(answer.getData().size());
+            closure.setResponse(answer);
+            closure.run(Status.OK());
+        } else {
+            closure.run(new Status(RaftError.EINTERNAL, "lost"));
+        }
+        return null; // Nobody waits for a future.
+    }
+
+    private boolean transfer() throws Exception {
+        RaftClientService nodes = (RaftClientService) Proxy.newProxyInstance(
+                getClass().getClassLoader(),
+                new Class<?>[] {RaftClientService.class},
+                (proxy, method, arguments) -> method.getName().equals("connect") ? true : answer(arguments));
+        SnapshotCopierOptions options = new SnapshotCopierOptions();
+        options.setRaftClientService(nodes);
+        try (SnapshotReader source = there.open();
+                SnapshotCopier copier = here.startToCopyFrom(source.generateURIForCopy(), options)) {
+            copier.join();
+            if (!copier.isOk()) {
+                assertNull(copier.getReader());
+                return false;
+            }
+            try (SnapshotReader copy = copier.getReader()) {
+                assertEquals(source.load(), copy.load());
+                assertEquals(source.listFiles(), copy.listFiles());
+                for (String file : source.listFiles()) {
+                    assertArrayEquals(
+                            Files.readAllBytes(Path.of(source.getPath(), file)),
+                            Files.readAllBytes(Path.of(copy.getPath(), file)));
+                }
+            }
+            return true;
+        }
+    }
+
+    private boolean isArriving() throws IOException {
+        try (var found = Files.list(root.resolve("here"))) {
+            return found.anyMatch(path -> path.getFileName().toString().startsWith("arriving"));
+        }
+    }
+
+    @Test
+    void aTransferGoesOnAfterRestartsAndWithANewerSnapshot() throws Exception {
+        for (int i = 0; i < 4; i++) {
+            more.set(LENGTH / 2);
+            assertFalse(transfer());
+            here = open("here");
+            assertTrue(isArriving());
+        }
+        Files.delete(root.resolve("store/2.seg"));
+        Files.write(root.resolve("store/3.seg"), new byte[LENGTH]);
+        take(there, 20);
+        more.set(Long.MAX_VALUE);
+        assertTrue(transfer());
+        assertTrue(sent.get() < 4.5 * LENGTH, "sent " + sent);
+        assertFalse(isArriving());
+    }
+
+    @Test
+    void aNodeLearnsThatWhatItSendsInVainIsDamaged() throws Exception {
+        for (int i = 0; i < ReplicaSnapshots.SUSPECT_OPENINGS; i++) {
+            there.open().close();
+        }
+        assertEquals(List.of(), damage);
+        Files.write(root.resolve("store/1.seg"), new byte[8], StandardOpenOption.WRITE);
+        for (int i = 0; i < ReplicaSnapshots.SUSPECT_OPENINGS; i++) {
+            assertFalse(transfer());
+        }
+        assertEquals(1, damage.size());
+        assertTrue(damage.get(0).contains("1.seg"), damage::toString);
+    }
+
+    @Test
+    void filesOfTheOwnSnapshotAreNotSent() throws Exception {
+        take(here, 5);
+        Files.write(root.resolve("store/3.seg"), new byte[LENGTH]);
+        take(there, 20);
+        assertTrue(transfer());
+        assertTrue(sent.get() < 1.1 * LENGTH, "sent " + sent);
+    }
+
+    @Test
+    void whatHasComeIsDeletedWhenThisNodeHasASnapshotAsNew() throws Exception {
+        more.set(LENGTH);
+        assertFalse(transfer());
+        take(here, 5);
+        here = open("here");
+        assertTrue(isArriving(), "this one is older");
+        take(here, 10);
+        here = open("here");
+        assertFalse(isArriving());
+        assertNotNull(here.open());
+    }
+
+    /** Whoever sends it says what the files are called. */
+    @Test
+    void aSnapshotPutsNoFileOutsideOfItsDirectory() throws Exception {
+        File outside = File.newBuilder()
+                .setName("../outside")
+                .setMeta(LocalFileMeta.getDefaultInstance())
+                .build();
+        FileTransfer arrived = new FileTransfer(here.arriving(20), (request, answer) -> {}, bytes -> bytes);
+        Files.write(arrived.path(Wanted.of(outside)), new byte[1]);
+        LocalSnapshotPbMeta table = LocalSnapshotPbMeta.newBuilder()
+                .setMeta(SnapshotMeta.newBuilder().setLastIncludedIndex(20).setLastIncludedTerm(1))
+                .addFiles(outside)
+                .build();
+        assertThrows(IOException.class, () -> here.add(table, arrived));
+        assertFalse(Files.exists(root.resolve("here/outside")));
+    }
+}

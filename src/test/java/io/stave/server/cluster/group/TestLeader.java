@@ -1,0 +1,72 @@
+package io.stave.server.cluster.group;
+
+import com.alipay.sofa.jraft.Node;
+import com.alipay.sofa.jraft.Status;
+import com.alipay.sofa.jraft.closure.ReadIndexClosure;
+import com.alipay.sofa.jraft.entity.PeerId;
+import com.alipay.sofa.jraft.entity.Task;
+import io.stave.server.cluster.machine.Machine;
+import io.stave.server.replica.Replica;
+import io.stave.server.service.Key;
+import io.stave.server.service.Namespace;
+import java.lang.reflect.Proxy;
+import java.nio.file.Path;
+import java.util.ArrayDeque;
+import java.util.Map;
+import java.util.Queue;
+import java.util.concurrent.CompletableFuture;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.io.TempDir;
+
+/** The {@link Appender} of a node that leads, with an engine and a monotonic clock that the test drives. */
+abstract class TestLeader {
+
+    static final Key KEY = Key.of(Namespace.DEFAULT, new byte[] {1});
+
+    /** Entries that are appended and not applied yet. */
+    final Queue<Task> log = new ArrayDeque<>();
+
+    long nanos;
+    boolean leads = true;
+    Replica replica;
+    GroupContext context;
+    Appender appender;
+
+    /** An engine whose questions are answered at once, and whose writes when a test wants it. */
+    private final Node engine = (Node) Proxy.newProxyInstance(
+            Node.class.getClassLoader(),
+            new Class<?>[] {Node.class},
+            (node, method, given) -> switch (method.getName()) {
+                case "apply" -> {
+                    log.add((Task) given[0]);
+                    yield null;
+                }
+                case "readIndex" -> {
+                    ((ReadIndexClosure) given[1]).run(Status.OK(), 1, null);
+                    yield null;
+                }
+                case "isLeader" -> leads;
+                default -> throw new AssertionError(method);
+            });
+
+    @BeforeEach
+    void lead(@TempDir Path directory) {
+        Machine real = Machine.of(directory);
+        Machine machine = (Machine) Proxy.newProxyInstance(
+                Machine.class.getClassLoader(),
+                new Class<?>[] {Machine.class},
+                (proxy, method, given) -> method.getName().equals("nanos") ? nanos : method.invoke(real, given));
+        NodeContext node = NodeContext.of(directory, Runnable::run, machine, Map.of(), "");
+        node.forms().agreed(Forms.LATEST);
+        context = GroupContext.of(GroupContext.HOME, directory, new PeerId("127.0.0.1", 1), node, () -> {});
+        replica = new Replica(directory.resolve("data"), unused -> new CompletableFuture<>(), Runnable::run);
+        appender = new Appender(context, replica, engine, new ReadIndex(engine));
+        context.clock().lead(1);
+    }
+
+    @AfterEach
+    void close() {
+        replica.close();
+    }
+}

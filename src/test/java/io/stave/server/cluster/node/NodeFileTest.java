@@ -1,0 +1,73 @@
+package io.stave.server.cluster.node;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertNull;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+
+import com.alipay.sofa.jraft.entity.PeerId;
+import com.google.protobuf.BytesValue;
+import com.google.protobuf.Struct;
+import io.netty.buffer.ByteBuf;
+import io.netty.buffer.ByteBufUtil;
+import io.netty.buffer.UnpooledByteBufAllocator;
+import io.stave.server.cluster.node.NodeFile.State;
+import io.stave.server.cluster.wire.Frame;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** What nodes of this release write down and send, and every later one has to read. Give a change another form. */
+class NodeFileTest {
+
+    @TempDir
+    private Path directory;
+
+    @Test
+    void theFirstFormIsRead() throws IOException {
+        assertNull(NodeFile.read(directory), "no node");
+        Files.writeString(directory.resolve("node"), """
+                form = 1
+                name = 10.0.0.2:7380:17
+                members = 10.0.0.1:7380:5,10.0.0.2:7380:17
+                replaces = 10.0.0.3:7380:9
+                state = JOINING
+                """);
+        NodeFile file = NodeFile.read(directory);
+        PeerId self = new PeerId("10.0.0.2", 7380, 17);
+        PeerId other = new PeerId("10.0.0.1", 7380, 5);
+        assertEquals(new NodeFile(self, List.of(other, self), "10.0.0.3:7380:9", State.JOINING), file);
+        file.with(List.of(self), State.MEMBER).write(directory);
+        assertEquals(new NodeFile(self, List.of(self), "", State.MEMBER), NodeFile.read(directory));
+        Files.writeString(directory.resolve("node"), "form = 2\nname = 10.0.0.2:7380:17\n");
+        assertThrows(IOException.class, () -> NodeFile.read(directory), "a newer release has written it");
+        Files.writeString(directory.resolve("node"), "form = 1\nname = 10.0.0.2:7380:17\nstate = LATER\n");
+        assertThrows(IOException.class, () -> NodeFile.read(directory), "likewise");
+    }
+
+    private static void assertForm(String hex, Frame frame, boolean routed) throws IOException {
+        ByteBuf written = frame.encode(UnpooledByteBufAllocator.DEFAULT, routed);
+        assertEquals(hex, ByteBufUtil.hexDump(written));
+        assertEquals(frame, Frame.decode(written.skipBytes(Frame.LENGTH_BYTES), routed));
+    }
+
+    /** Length, answer, number, type, message: the numbers of the types never change. */
+    @Test
+    void framesHaveTheirFirstForm() throws IOException {
+        BytesValue transaction = BytesValue.getDefaultInstance();
+        assertForm("00000006" + "01" + "00000007" + "00", new Frame(true, 7, 0, "", transaction), false);
+        Struct control = Struct.getDefaultInstance();
+        assertForm("00000006" + "00" + "00000007" + "0f", new Frame(false, 7, 0, "", control), false);
+    }
+
+    /** Between nodes that know it: with the time, and the length of the address and the address before the message. */
+    @Test
+    void framesHaveTheirSecondForm() throws IOException {
+        assertForm(
+                "00000013" + "00" + "00000007" + "0f" + "0000000000000009" + "0003" + "613a31",
+                new Frame(false, 7, 9, "a:1", Struct.getDefaultInstance()),
+                true);
+    }
+}

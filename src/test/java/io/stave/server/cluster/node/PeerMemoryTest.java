@@ -1,0 +1,87 @@
+package io.stave.server.cluster.node;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.stave.server.cluster.node.PeerMemory.Log;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+class PeerMemoryTest {
+
+    private static final String A = "127.0.0.1:7380:1";
+    private static final String B = "127.0.0.1:7381:2";
+
+    @TempDir
+    Path directory;
+
+    private final Map<String, Log> logs = new HashMap<>();
+    private PeerMemory b;
+
+    @BeforeEach
+    void start() throws IOException {
+        b = open("b", B, new Run(1, List.of(1L)), Map.of());
+    }
+
+    private PeerMemory open(String place, String name, Run run, Map<String, Log> itsLogs) throws IOException {
+        return new PeerMemory(Files.createDirectories(directory.resolve(place)), name, run, () -> itsLogs);
+    }
+
+    private PeerMemory openA(long run, Long... ids) throws IOException {
+        return open("a", A, new Run(run, List.of(ids)), logs);
+    }
+
+    /** A tells B of itself, and hears what B remembers. */
+    private String meet(PeerMemory a) {
+        String unused = b.hear(A, a.tell(B));
+        return a.hear(B, b.tell(A));
+    }
+
+    @Test
+    void nodesThatHaveForgottenNothingGoOn() throws IOException {
+        logs.put("1/" + A, new Log(5, 7));
+        assertEquals("", meet(openA(1, 10L)));
+        logs.put("1/" + A, new Log(5, 5)); // A leader may replace what is not applied.
+        assertEquals("", meet(openA(2, 20L, 10L)));
+    }
+
+    @Test
+    void anOlderCopyIsFoundOut() throws IOException {
+        assertEquals("", meet(openA(2, 20L, 10L)));
+        assertTrue(meet(openA(2, 21L, 10L)).contains("older copy"));
+        assertTrue(meet(openA(3, 30L, 21L, 10L)).contains("older copy"), "and again, for it changes no memory");
+    }
+
+    @Test
+    void aDiskThatHasDroppedWhatItHadConfirmedIsFoundOut() throws IOException {
+        logs.put("1/" + A, new Log(9, 9));
+        assertEquals("", meet(openA(1, 10L)));
+        logs.put("1/" + A, new Log(3, 8));
+        assertTrue(meet(openA(2, 20L, 10L)).contains("entry 9"));
+    }
+
+    @Test
+    void aNodeThatJoinsAgainUnderANewNameMayCatchUp() throws IOException {
+        logs.put("1/" + A, new Log(9, 9));
+        assertEquals("", meet(openA(2, 20L, 10L)));
+        String name = "127.0.0.1:7380:3";
+        PeerMemory emptied = open("emptied", name, new Run(1, List.of(30L)), Map.of("1/" + name, new Log(3, 3)));
+        assertEquals("", emptied.hear(B, b.tell(A)), "what is meant for the former node at its address");
+        assertEquals("", b.hear(name, emptied.tell(B)));
+        assertEquals("", emptied.hear(B, b.tell(name)));
+    }
+
+    @Test
+    void whatANodeRemembersIsThereAfterItsRestart() throws IOException {
+        assertEquals("", meet(openA(2, 20L, 10L)));
+        start();
+        assertTrue(meet(openA(2, 21L, 10L)).contains("older copy"));
+    }
+}

@@ -1,0 +1,168 @@
+package io.stave.server.cluster.route;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import com.alipay.sofa.jraft.entity.LogId;
+import com.alipay.sofa.jraft.entity.PeerId;
+import com.alipay.sofa.jraft.util.Endpoint;
+import io.stave.server.cluster.group.Comparison.Result;
+import io.stave.server.cluster.group.GroupEpoch;
+import io.stave.server.cluster.route.ShardMap.Part;
+import io.stave.server.service.ShardInfo;
+import io.stave.server.service.Slots;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+
+/** Where a shard is, by what its nodes say, while the map still has it where it was. */
+class ShardViewTest {
+
+    private static final PeerId A = new PeerId("10.0.0.1", 7380, 1);
+    private static final PeerId B = new PeerId("10.0.0.2", 7380, 2);
+    private static final PeerId C = new PeerId("10.0.0.3", 7380, 3);
+    private static final PeerId D = new PeerId("10.0.0.4", 7380, 4);
+    private static final Part MAPPED = new Part(2, Slots.ALL, List.of(A, B, C), List.of(), 0, 0, 0);
+
+    private final Map<Endpoint, List<ShardState>> said = new HashMap<>();
+
+    private void says(PeerId replica, boolean leads, PeerId... group) {
+        ShardState state = new ShardState(
+                2,
+                replica,
+                leads,
+                1,
+                List.of(group),
+                List.of(),
+                new LogId(),
+                0,
+                9,
+                0,
+                9,
+                "",
+                false,
+                new Result(0, ""),
+                0);
+        said.put(replica.getEndpoint(), List.of(state));
+    }
+
+    private ShardInfo shard() {
+        return new ShardView(List.of(), List.of(), said).describe(MAPPED, null);
+    }
+
+    @Test
+    void aReplicaThatHasMovedIsShownWhereItIs() {
+        says(A, false, A, B, D);
+        says(B, false, A, B, D);
+        says(D, true, A, B, D);
+        assertEquals(List.of("10.0.0.4:7380", "10.0.0.1:7380", "10.0.0.2:7380"), shard().nodes());
+    }
+
+    /** Or somebody would stop another node, and most replicas would be gone. */
+    @Test
+    void aNodeThatHasLostItsDiskDoesNotCount() {
+        says(A, true, A, B, C);
+        says(B, false, A, B, C);
+        said.put(C.getEndpoint(), List.of());
+        assertEquals(List.of("10.0.0.1:7380", "10.0.0.2:7380"), shard().nodes());
+        assertEquals(2, shard().voters());
+    }
+
+    @Test
+    void aShardWhoseLeaderIsLostIsLedByNobody() {
+        says(A, false, A, B, C);
+        assertFalse(shard().isLed());
+        assertEquals(3, shard().voters(), "who does not answer is a member still");
+    }
+
+    private boolean isLost(PeerId... nodes) {
+        ShardView view = new ShardView(List.of(), List.of(), said);
+        Set<Endpoint> others = Stream.of(nodes).map(PeerId::getEndpoint).collect(Collectors.toSet());
+        return view.isLost(MAPPED, said.get(A.getEndpoint()).get(0), others);
+    }
+
+    /** Else one replica would go on alone, and what the others have acknowledged be gone. */
+    @Test
+    void aShardWaitsForNodesThatMayComeBack() {
+        says(A, false, A, B, C);
+        assertTrue(isLost(A));
+        assertFalse(isLost(A, B), "it belongs to the cluster, and is only down");
+        ShardState opening = new ShardState(
+                2, B, false, 0, List.of(), List.of(), new LogId(), 0, 0, 0, 0, "", false, new Result(0, ""), 0);
+        said.put(B.getEndpoint(), List.of(opening));
+        assertFalse(isLost(A), "its replica is being opened");
+        said.put(B.getEndpoint(), List.of());
+        assertTrue(isLost(A, B), "it has come back without its data");
+    }
+
+    @Test
+    void theReplicaWithTheMostGoesOn() {
+        said.put(A.getEndpoint(), List.of(left(A, 7, 3)));
+        said.put(B.getEndpoint(), List.of(left(B, 9, 2)));
+        said.put(C.getEndpoint(), List.of(left(C, 8, 3)));
+        said.put(D.getEndpoint(), List.of(left(D, 0, 0)));
+        assertEquals(List.of(C, A, B), names());
+        says(D, true, D);
+        assertEquals(List.of(), names(), "somebody leads");
+    }
+
+    private static ShardState left(PeerId replica, long index, long term) {
+        return new ShardState(
+                2,
+                replica,
+                false,
+                1,
+                List.of(A, B, C),
+                List.of(),
+                new LogId(index, term),
+                0,
+                index,
+                0,
+                9,
+                "",
+                false,
+                new Result(0, ""),
+                0);
+    }
+
+    private List<PeerId> names() {
+        return new ShardView(List.of(), List.of(), said)
+                .left(2).stream().map(ShardState::name).toList();
+    }
+
+    @Test
+    void whoWasLedSinceTheClusterGoesOnWithoutOthersIsKnownByItsLog() {
+        assertTrue(GroupEpoch.isOf(1, new LogId(5, (1L << 32) + 1)));
+        assertTrue(GroupEpoch.isOf(1, new LogId(5, 2L << 32)));
+        assertFalse(GroupEpoch.isOf(1, new LogId(5, 77)));
+    }
+
+    /** Else an older replica would go on alone while the leader's node does not answer. */
+    @Test
+    void nothingIsLeftOfAShardWhileOneFollowsItsLeader() {
+        says(A, false, A, B);
+        ShardState old = new ShardState(
+                2, D, false, 1, List.of(D), List.of(), new LogId(5, 1), 0, 5, 0, 9, "", false, new Result(0, ""), 0);
+        said.put(D.getEndpoint(), List.of(old));
+        assertEquals(List.of(), new ShardView(List.of(), List.of(), said).left(2));
+        said.remove(A.getEndpoint());
+        assertEquals(List.of(old), new ShardView(List.of(), List.of(), said).left(2));
+    }
+
+    /** Else a new shard would count on it for minutes. */
+    @Test
+    void aDamagedReplicaIsNotMadeAgain() {
+        Part made = new Part(2, Slots.ALL, List.of(A, B), List.of(), 0, 0, 1);
+        said.put(A.getEndpoint(), List.of());
+        assertTrue(new ShardView(List.of(A, B), List.of(), said).mayBeMade(A, made));
+        ShardState damaged = new ShardState(
+                2, A, false, 1, List.of(A, B), List.of(), new LogId(), 0, 5, 0, 9, "", true, new Result(0, ""), 0);
+        said.put(A.getEndpoint(), List.of(damaged));
+        assertFalse(new ShardView(List.of(A, B), List.of(), said).mayBeMade(A, made));
+    }
+}

@@ -1,0 +1,101 @@
+package io.stave.server.cluster.route;
+
+import com.alipay.sofa.jraft.entity.PeerId;
+import io.stave.server.cluster.group.NodeContext;
+import io.stave.server.cluster.node.KnownLogs;
+import io.stave.server.service.ServiceException;
+import java.util.List;
+import java.util.Objects;
+import java.util.function.IntFunction;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/** The shards as a node of a simulation knows them: by the map that its replica of the group of all nodes has. */
+public final class SimulatedShards implements ShardSource {
+
+    private final IntFunction<@Nullable LocalShard> here;
+    private final IntFunction<RemoteShard> elsewhere;
+
+    private final KnownLogs logs = new KnownLogs();
+    private ShardMap map = ShardMap.WHOLE;
+
+    /**
+     * Creates it.
+     *
+     * @param here this node's replica of a shard, if it has one
+     * @param elsewhere the way to the other replicas
+     */
+    public SimulatedShards(IntFunction<@Nullable LocalShard> here, IntFunction<RemoteShard> elsewhere) {
+        this.here = here;
+        this.elsewhere = elsewhere;
+    }
+
+    /** A shard with replicas on other nodes. */
+    public static RemoteShard remote(
+            ShardClient client, NodeContext node, Supplier<@Nullable PeerId> leads, Supplier<List<PeerId>> nodes) {
+        return new RemoteShard(
+                client,
+                node,
+                leads,
+                () -> nodes.get().stream().map(PeerId::getEndpoint).toList(),
+                () -> nodes.get().size());
+    }
+
+    /** Looks whether a shard can be reached. To be called once a second. */
+    public static void watch(RemoteShard shard) {
+        shard.watch();
+    }
+
+    /** The leader of a group without a replica here has said how far its log is. */
+    public void heard(int number, long time, long applied) {
+        NodeContext node = home().context().node();
+        logs.heard(
+                number,
+                time,
+                node.epoch().get(),
+                applied,
+                node.handOffs().contact(number).isInDoubt());
+    }
+
+    @Override
+    public ShardMap map() {
+        return map;
+    }
+
+    @Override
+    public ShardMap refresh() {
+        try {
+            map = map.newest(home().member().replica());
+        } catch (ServiceException e) {
+            // The store is being opened again.
+        }
+        return map;
+    }
+
+    @Override
+    public Shard shard(int number) {
+        LocalShard local = local(number);
+        return local == null ? elsewhere.apply(number) : local;
+    }
+
+    @Override
+    public LocalShard home() {
+        return Objects.requireNonNull(local(1));
+    }
+
+    @Override
+    public @Nullable LocalShard local(int number) {
+        return here.apply(number);
+    }
+
+    @Override
+    public long logTime(int number) {
+        LocalShard local = local(number);
+        return local == null ? logs.time(number) : local.context().clock().ofEntry();
+    }
+
+    @Override
+    public long version(int number) {
+        return logs.version(number);
+    }
+}

@@ -1,0 +1,432 @@
+package io.stave.server.cluster.simulation;
+
+import com.alipay.sofa.jraft.entity.LogId;
+import com.alipay.sofa.jraft.entity.PeerId;
+import com.alipay.sofa.jraft.util.Endpoint;
+import io.stave.StaveException;
+import io.stave.engine.io.CrashState;
+import io.stave.engine.io.SimulatedDirectory;
+import io.stave.server.cluster.group.GroupContext;
+import io.stave.server.cluster.route.ShardMap;
+import io.stave.server.cluster.route.ShardMap.Part;
+import io.stave.server.cluster.simulation.Computer.Files;
+import io.stave.server.cluster.simulation.EngineFiles.Snapshot;
+import io.stave.server.replica.Replica;
+import io.stave.server.replica.codec.Answer;
+import io.stave.server.replica.codec.TransactionForm;
+import io.stave.server.service.Command;
+import io.stave.server.service.Key;
+import io.stave.server.service.Offspring;
+import io.stave.server.service.Slots;
+import io.stave.server.service.Transaction;
+import java.nio.ByteBuffer;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
+import java.util.stream.IntStream;
+import org.jspecify.annotations.Nullable;
+
+/** The nodes of a cluster and the network between them. */
+final class Cluster {
+
+    /** When the world begins. */
+    static final long EPOCH_MILLIS = 1_800_000_000_000L;
+
+    private static final int RETRY_MILLIS = 20;
+
+    /** For so long a connection tries to bring what it has. */
+    private static final int KEPT_MILLIS = 15_000;
+
+    /** So many groups have data at most. */
+    private static final int MOST_GROUPS = 4;
+
+    /** What all nodes begin with. */
+    private static final Snapshot FOUNDED = found();
+
+    private record Way(PeerId from, PeerId to) {}
+
+    private record Lost(PeerId place, long time) {}
+
+    final World world;
+    final List<PeerId> members = new ArrayList<>();
+    private final List<Computer> computers = new ArrayList<>();
+    /** How often each is cut. */
+    private final Map<Way, Integer> cut = new HashMap<>();
+
+    private final List<Lost> lostDisks = new ArrayList<>();
+
+    /** By how many milliseconds the time of day was wrong on most nodes, from when on. */
+    private final TreeMap<Long, Long> wrong = new TreeMap<>(Map.of(0L, 0L));
+
+    private final Set<PeerId> slow = new HashSet<>();
+
+    /** How often each node has come back without its data. */
+    private final Map<PeerId, Integer> lives = new HashMap<>();
+
+    private final TreeMap<Integer, GroupLog> logs = new TreeMap<>();
+
+    /** The nodes with replicas of each group. */
+    private final Map<Integer, List<PeerId>> groups = new HashMap<>();
+
+    private ShardMap map = ShardMap.WHOLE;
+
+    /** Whether a group is being made of another one's data. */
+    private boolean isDividing;
+
+    /** So many milliseconds each message takes at least. */
+    private final int wayMillis;
+
+    /** How many more one may take. */
+    int slowestMillis = 2;
+
+    Cluster(World world, int nodes, int wayMillis) {
+        this.world = world;
+        this.wayMillis = wayMillis;
+        logs.put(GroupContext.HOME, new GroupLog(FOUNDED, null));
+        groups.put(GroupContext.HOME, members);
+        for (int i = 0; i < nodes; i++) {
+            members.add(new PeerId("10.0.0." + (i + 1), 7380));
+            Computer computer = new Computer(world);
+            computer.files.put(GroupContext.HOME, new Files(members, FOUNDED));
+            computers.add(computer);
+        }
+        for (int i = 0; i < nodes; i++) {
+            start(i);
+        }
+    }
+
+    private static Snapshot found() {
+        SimulatedDirectory data = new SimulatedDirectory();
+        byte[] entry = TransactionForm.encode(new Transaction(List.of(), List.of(), false, null));
+        TransactionForm.stamp(entry, EPOCH_MILLIS);
+        try (Replica replica = Process.replica(data, unused -> new CompletableFuture<>())) {
+            Answer unused = replica.apply(1, ByteBuffer.wrap(entry));
+            replica.commit();
+        }
+        return new Snapshot(new LogId(1, 1), data);
+    }
+
+    GroupLog log(int group) {
+        return Objects.requireNonNull(logs.get(group));
+    }
+
+    TreeMap<Integer, GroupLog> logs() {
+        return logs;
+    }
+
+    Computer computer(int node) {
+        return computers.get(node);
+    }
+
+    // ---- processes
+
+    void start(int node) {
+        if (computer(node).process() == null) {
+            computer(node).files.values().forEach(files -> files.data.heal()); // Else somebody starts it again.
+            var unused = new Process(this, computer(node), members.get(node));
+        }
+    }
+
+    @Nullable
+    Process process(Endpoint at) {
+        return process(index(at));
+    }
+
+    @Nullable
+    Process process(int node) {
+        return computer(node).process();
+    }
+
+    private int index(Endpoint at) {
+        for (int i = 0; i < members.size(); i++) {
+            if (members.get(i).getEndpoint().equals(at)) {
+                return i;
+            }
+        }
+        throw new IllegalArgumentException(at.toString());
+    }
+
+    /**
+     * Ends the process of a node.
+     *
+     * @param power whether the machine loses what it has not forced, too
+     */
+    void end(int node, boolean power) {
+        Process process = process(node);
+        if (process == null) {
+            return;
+        }
+        Computer computer = computer(node);
+        computer.files.forEach((group, files) -> {
+            files.data.heal();
+            files.data = files.data.crash(power ? CrashState.random(world.random.nextLong()) : CrashState.everything());
+            try {
+                if (process.has(group)) {
+                    process.replica(group).close();
+                }
+            } catch (StaveException e) {
+                // Its disk takes nothing any more.
+            }
+        });
+        computer.handOffs =
+                computer.handOffs.crash(power ? CrashState.random(world.random.nextLong()) : CrashState.everything());
+        process.end();
+        if (power) {
+            computer.reboot();
+        }
+    }
+
+    /** By what name the cluster knows a node: another one after that has come back without its data. */
+    PeerId name(PeerId place) {
+        int life = lives.getOrDefault(place, 0);
+        return life == 0 ? place : new PeerId(place.getEndpoint(), life);
+    }
+
+    /**
+     * A node loses its disk. It joins again and gets all data, before it votes, if the others can do without it.
+     *
+     * @return whether they can
+     */
+    boolean loseDisk(int node) {
+        PeerId place = members.get(node);
+        Computer computer = computer(node);
+        Map<Integer, Files> next = new TreeMap<>();
+        for (int group : computer.files.keySet()) {
+            Process leader = members(group).stream()
+                    .map(member -> process(member.getEndpoint()))
+                    .filter(one ->
+                            one != null && one.has(group) && one.engine(group).isLeader())
+                    .max(Comparator.comparingLong(one -> one.engine(group).term()))
+                    .orElse(null);
+            if (isDividing || leader == null || leader.place.equals(place)) {
+                return false;
+            }
+            if (leader.engine(group).isBusy()) {
+                return false; // Its last entries may count on this disk.
+            }
+            Files empty = new Files(members(group), leader.engine(group).snapshotNow());
+            empty.log.term = computers.stream()
+                    .map(one -> one.files.get(group))
+                    .filter(Objects::nonNull)
+                    .mapToLong(files -> files.log.term)
+                    .max()
+                    .orElseThrow();
+            empty.log.vote = leader.place;
+            next.put(group, empty);
+        }
+        end(node, false);
+        lives.merge(place, 1, Integer::sum);
+        computer.loseDisk(next);
+        lostDisks.add(new Lost(place, world.now()));
+        return true;
+    }
+
+    /** Whether a node has lost its disk since. */
+    boolean hasLostDisk(PeerId place, long since) {
+        return lostDisks.stream().anyMatch(lost -> lost.place.equals(place) && lost.time >= since);
+    }
+
+    /** Whether any has. */
+    boolean hasLostDisk(long since) {
+        return lostDisks.stream().anyMatch(lost -> lost.time >= since);
+    }
+
+    // ---- clocks
+
+    /** Sets the time of day on some nodes. */
+    void setClocks(Set<Integer> nodes, long millis) {
+        nodes.forEach(node -> {
+            computer(node).wrongMillis += millis;
+            computer(node).wasSet = true;
+        });
+        long[] all =
+                computers.stream().mapToLong(one -> one.wrongMillis).sorted().toArray();
+        wrong.put(world.now(), all[(all.length - 1) / 2]);
+    }
+
+    /** Whether the clock of a node was ever set. */
+    boolean wereClocksSet(PeerId place) {
+        return computer(index(place.getEndpoint())).wasSet;
+    }
+
+    /** Whether most clocks were right all the time between two others. */
+    boolean areClocksRight(long from, long to) {
+        return wrong
+                .subMap(wrong.floorKey(Math.max(0, from)), true, Math.max(0, Math.max(from, to)), true)
+                .values()
+                .stream()
+                .allMatch(millis -> Math.abs(millis) < 100);
+    }
+
+    // ---- shards
+
+    /** Somebody was told that all replicas have a write. */
+    void requireEverywhere(Key key, long version) {
+        if (isDividing) {
+            return; // Two groups number what is written.
+        }
+        int group = map.parts().stream()
+                .filter(part -> part.slots().has(key))
+                .findFirst()
+                .orElseThrow()
+                .number();
+        for (PeerId member : members(group)) {
+            Files files = computer(index(member.getEndpoint())).files.get(group);
+            if (files != null && files.log.last() < version) {
+                throw new Violation(member + " does not have entry " + version + ", which all are said to have");
+            }
+        }
+    }
+
+    /** The nodes with replicas of a group. */
+    List<PeerId> members(int group) {
+        return Objects.requireNonNull(groups.get(group));
+    }
+
+    /** A replica of a new group was made, as of all others. */
+    GroupLog found(int group, int parent, Snapshot begin) {
+        return logs.computeIfAbsent(group, unused -> new GroupLog(begin, log(parent)));
+    }
+
+    /** Has the upper half of the largest group move to a group of its own. */
+    void divide(int node) {
+        if (isDividing || map.parts().size() == MOST_GROUPS) {
+            return;
+        }
+        isDividing = true;
+        Part parent = map.parts().stream()
+                .max(Comparator.comparingInt(part -> part.slots().count()))
+                .orElseThrow();
+        int made = map.next();
+        Slots given = new Slots(
+                (parent.slots().from() + parent.slots().to()) / 2,
+                parent.slots().to());
+        List<PeerId> all = members(parent.number());
+        int first = world.random.nextInt(all.size());
+        groups.put(
+                made,
+                IntStream.range(0, ShardMap.REPLICAS)
+                        .mapToObj(place -> all.get((first + place) % all.size()))
+                        .toList());
+        List<String> names = members(made).stream().map(PeerId::toString).toList();
+        map = map.wanting(MOST_GROUPS).dividing(parent.number(), given.from());
+        note(
+                node,
+                () -> change(node, parent.number(), new Command.Divide(made, given, names), () -> {
+                    map = map.divided(parent.number(), members(made), List.of());
+                    note(node, () -> forget(parent.number(), made));
+                }));
+    }
+
+    /** Says in the group of all nodes which others there are. */
+    private void note(int node, Runnable then) {
+        change(node, GroupContext.HOME, new Command.Put(ShardMap.KEY, map.encode()), then);
+    }
+
+    /** Lets a group forget one that was made of its data, when all replicas are made. */
+    private void forget(int parent, int made) {
+        world.after(TimeUnit.SECONDS.toNanos(1), () -> {
+            if (computers.stream().filter(one -> one.files.containsKey(made)).count() < ShardMap.REPLICAS) {
+                forget(parent, made);
+            } else {
+                change(0, parent, new Command.Delete(Offspring.key(made)), () -> isDividing = false);
+            }
+        });
+    }
+
+    /** Has a group apply something, however often that has to be tried. */
+    private void change(int node, int group, Command command, Runnable then) {
+        Runnable again = () -> world.after(
+                TimeUnit.SECONDS.toNanos(1), () -> change((node + 1) % members.size(), group, command, then));
+        Process process = process(node);
+        if (process == null) {
+            again.run();
+            return;
+        }
+        boolean[] isAnswered = new boolean[1];
+        var unused = process.execute(group, Transaction.of(command)).whenComplete((outcome, failure) -> {
+            if (!isAnswered[0]) {
+                isAnswered[0] = true;
+                (failure == null ? then : again).run();
+            }
+        });
+        world.after(TimeUnit.SECONDS.toNanos(12), () -> {
+            if (!isAnswered[0]) { // for the node has ended
+                isAnswered[0] = true;
+                again.run();
+            }
+        });
+    }
+
+    // ---- the network
+
+    /** Has nothing arrive that one node sends another. */
+    void cut(int from, int to) {
+        int unused = cut.merge(new Way(members.get(from), members.get(to)), 1, Integer::sum);
+    }
+
+    void connect(int from, int to) {
+        Integer unused = cut.computeIfPresent(
+                new Way(members.get(from), members.get(to)), (way, times) -> times == 1 ? null : times - 1);
+    }
+
+    /** Connects all nodes again, and has nothing be slow. */
+    void heal() {
+        cut.clear();
+        speedUp();
+    }
+
+    void speedUp() {
+        slow.clear();
+        slowestMillis = 2;
+    }
+
+    void slowDown(int node) {
+        slow.add(members.get(node));
+    }
+
+    /** How many microseconds what is done on a node takes at the most. */
+    int slowness(PeerId node) {
+        return slow.contains(node) ? 200_000 : 2_000;
+    }
+
+    private long way() {
+        return TimeUnit.MILLISECONDS.toNanos(wayMillis) + world.delay(50, 1_000 * slowestMillis);
+    }
+
+    /** Sends what is sent again if it is lost. */
+    void send(Process from, PeerId to, Consumer<Process> message) {
+        Way way = new Way(from.place, to);
+        if (cut.containsKey(way) || slowestMillis > 2 && world.chance(20)) {
+            return;
+        }
+        world.after(way(), () -> {
+            Process there = process(to.getEndpoint());
+            if (there != null && !cut.containsKey(way)) {
+                there.after(0, () -> message.accept(there));
+            }
+        });
+    }
+
+    /** Brings something over a connection, which keeps it while the network is down. */
+    void bring(Process from, Process to, Runnable action) {
+        world.after(way(), () -> bring(new Way(from.place, to.place), to, action, KEPT_MILLIS / RETRY_MILLIS));
+    }
+
+    private void bring(Way way, Process to, Runnable action, int tries) {
+        if (!cut.containsKey(way)) {
+            to.after(0, action);
+        } else if (tries > 0) {
+            world.after(TimeUnit.MILLISECONDS.toNanos(RETRY_MILLIS), () -> bring(way, to, action, tries - 1));
+        }
+    }
+}

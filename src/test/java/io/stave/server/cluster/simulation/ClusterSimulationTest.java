@@ -1,0 +1,35 @@
+package io.stave.server.cluster.simulation;
+
+import static org.junit.jupiter.api.Assertions.fail;
+
+import io.stave.Proof;
+import io.stave.engine.support.Silence;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+
+/** A cluster keeps its promises whatever becomes of its nodes, its network and its clocks. */
+@Tag("proof")
+class ClusterSimulationTest {
+
+    static {
+        Silence.please();
+    }
+
+    @Test
+    void promisesHoldWhateverHappens() {
+        long first = Long.getLong("stave.simulation.seed", 1);
+        int count = Integer.getInteger("stave.simulation.schedules", Proof.of(250, 400, 200_000));
+        for (long seed = first; seed < first + count; seed++) {
+            Schedule schedule = Schedule.of(seed);
+            Throwable failure = Simulation.run(schedule);
+            if (failure != null) {
+                Schedule least = Simulation.shorten(schedule, failure);
+                Throwable left = Simulation.run(least);
+                fail(
+                        "-Dstave.simulation.seed=" + seed + " -Dstave.simulation.schedules=1 breaks a promise with "
+                                + schedule.nodes() + " nodes and these steps: " + least.steps(),
+                        left);
+            }
+        }
+    }
+}

@@ -1,0 +1,72 @@
+package io.stave.server.cluster.simulation;
+
+import io.stave.server.cluster.simulation.EngineFiles.Entry;
+import io.stave.server.cluster.simulation.EngineFiles.Snapshot;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+
+/** What a group of replicas has agreed on, and what their data was like. */
+final class GroupLog {
+
+    final Snapshot begin;
+
+    /** That of the group of whose data this one was made. */
+    final @Nullable GroupLog parent;
+
+    private final List<Entry> entries = new ArrayList<>();
+
+    /** At which true time each was committed. */
+    private final List<Long> times = new ArrayList<>();
+
+    /** By how far the log was applied. */
+    private final Map<String, String> digests = new HashMap<>();
+
+    GroupLog(Snapshot begin, @Nullable GroupLog parent) {
+        this.begin = begin;
+        this.parent = parent;
+    }
+
+    long first() {
+        return begin.last().getIndex() + 1;
+    }
+
+    long last() {
+        return begin.last().getIndex() + entries.size();
+    }
+
+    Entry entry(long index) {
+        return entries.get((int) (index - first()));
+    }
+
+    long committed(long index) {
+        return times.get((int) (index - first()));
+    }
+
+    /** An entry will be applied by all. */
+    void committed(long index, Entry entry, long now) {
+        if (index == last() + 1) {
+            entries.add(entry);
+            times.add(now);
+        } else if (index > last() || entry(index) != entry) {
+            throw new AssertionError("the simulated engine has committed another entry " + index);
+        }
+    }
+
+    /** Whether somebody has begun to lead in some time. */
+    boolean hasElected(long since, long until) {
+        return entries.stream()
+                .anyMatch(entry -> entry.data() == null && entry.appended() >= since && entry.appended() <= until);
+    }
+
+    /** Compares a digest with that of another replica which was at the same place of the log. */
+    void compare(String digest) {
+        String[] parts = digest.split(" ");
+        String other = digests.putIfAbsent(parts[0], parts[1]);
+        if (other != null && !other.equals(parts[1])) {
+            throw new Violation("replicas differ at entry " + parts[0]);
+        }
+    }
+}

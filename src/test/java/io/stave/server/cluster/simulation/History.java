@@ -1,0 +1,194 @@
+package io.stave.server.cluster.simulation;
+
+import static java.nio.charset.StandardCharsets.US_ASCII;
+
+import io.stave.engine.io.CrashState;
+import io.stave.engine.io.SimulatedDirectory;
+import io.stave.server.replica.Replica;
+import io.stave.server.replica.codec.Answer;
+import io.stave.server.replica.codec.TransactionForm;
+import io.stave.server.service.Command;
+import io.stave.server.service.Command.Add;
+import io.stave.server.service.Command.Copy;
+import io.stave.server.service.Command.Divide;
+import io.stave.server.service.Command.Put;
+import io.stave.server.service.HandOff;
+import io.stave.server.service.Key;
+import io.stave.server.service.ServiceException.Reason;
+import io.stave.server.service.Transaction;
+import io.stave.server.service.Value;
+import java.nio.ByteBuffer;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * What the logs of a cluster have made of its keys: a replica of its own applies each entry by itself, so that it is
+ * known what each key had behind each of them.
+ */
+final class History {
+
+    /** A key has moved to another group. */
+    static final Value MOVED = Value.of(new byte[0], null, 0, Value.NEVER, 0);
+
+    /** An entry of a log that a client has caused, and what became of it. */
+    record Applied(Group group, long index, Transaction transaction, Answer answer) {
+
+        /** Whether it has done all that it says. */
+        boolean isDone() {
+            return answer.outcome() != null
+                    && answer.outcome().applied()
+                    && answer.outcome().result().done();
+        }
+
+        long appended() {
+            return group.log.entry(index).appended();
+        }
+    }
+
+    /** A log, and all states that its keys have had. */
+    static final class Group {
+        final GroupLog log;
+        final Map<Key, TreeMap<Long, @Nullable Value>> states = new HashMap<>();
+
+        /** What time it was behind each entry, from that before the first on. */
+        private final List<Long> times = new ArrayList<>();
+
+        Group(GroupLog log) {
+            this.log = log;
+        }
+
+        private void add(long time) {
+            if (!times.isEmpty() && time < times.get(times.size() - 1)) {
+                throw new Violation("the time of a log goes back, and keys come back that had expired");
+            }
+            times.add(time);
+        }
+
+        long time(long index) {
+            return times.get((int) (index - log.first() + 1));
+        }
+
+        /** What a key has behind an entry; null if nothing. */
+        @Nullable
+        Value value(Key key, long index) {
+            TreeMap<Long, @Nullable Value> known = states.get(key);
+            Map.Entry<Long, @Nullable Value> last = known == null ? null : known.floorEntry(index);
+            Value value = last == null ? null : last.getValue();
+            return value == null || value.hasExpired(time(index)) ? null : value;
+        }
+    }
+
+    final List<Group> groups = new ArrayList<>();
+
+    /** The entries with commands, in the order of the logs. */
+    final List<Applied> all = new ArrayList<>();
+
+    /** Those of each request. */
+    private final Map<Integer, List<Applied>> requests = new HashMap<>();
+
+    /** What nodes have taken alone, by the request and in the order of the logs. */
+    private final Map<Integer, List<Applied>> handOffs = new HashMap<>();
+
+    /** How often each counter was added to. */
+    private final Map<Key, Set<Integer>> additions = new HashMap<>();
+
+    History(Cluster cluster) {
+        cluster.logs().values().forEach(log -> groups.add(replay(log)));
+    }
+
+    List<Applied> of(Request request) {
+        return requests.getOrDefault(request.number, List.of());
+    }
+
+    /** When the write of a request came into the log that a node had taken alone; empty if it did not. */
+    List<Applied> handedOff(Request request) {
+        return handOffs.getOrDefault(request.number, List.of());
+    }
+
+    /** The number of the request that a node has taken. */
+    static int number(HandOff handOff) {
+        return Clients.number((Put) handOff.write());
+    }
+
+    private Group replay(GroupLog log) {
+        Group group = new Group(log);
+        SimulatedDirectory data = log.begin.data().afterCrash(CrashState.everything());
+        try (Replica replica = Process.replica(data, unused -> new CompletableFuture<>())) {
+            long before = log.first() - 1;
+            groups.stream()
+                    .filter(parent -> log.parent == parent.log)
+                    .forEach(parent -> group.add(parent.time(before)));
+            groups.forEach(other -> other.states.keySet().forEach(key -> note(group, before, key, replica)));
+            group.add(replica.time());
+            group.times.subList(0, group.times.size() - 1).clear();
+            for (long index = log.first(); index <= log.last(); index++) {
+                byte[] entry = log.entry(index).data();
+                if (entry != null) {
+                    Transaction transaction = TransactionForm.read(entry);
+                    Answer answer = replica.apply(index, ByteBuffer.wrap(entry));
+                    replica.commit();
+                    if (answer.refusal() == null || answer.refusal().reason() != Reason.MOVED) {
+                        note(new Applied(group, index, transaction, answer), replica);
+                    }
+                }
+                group.add(replica.time());
+            }
+            additions.forEach((key, numbers) -> check(replica, key, numbers.size()));
+        }
+        return group;
+    }
+
+    private void note(Applied entry, Replica replica) {
+        if (!entry.transaction.commands().isEmpty()
+                && entry.transaction.commands().get(0) instanceof HandOff handOff) {
+            handOffs.computeIfAbsent(number(handOff), unused -> new ArrayList<>())
+                    .add(entry);
+        }
+        int number = Clients.number(entry.transaction);
+        if (number != 0) {
+            requests.computeIfAbsent(number, unused -> new ArrayList<>()).add(entry);
+        }
+        if (!entry.transaction.commands().isEmpty()) {
+            all.add(entry);
+        }
+        for (Command command : entry.transaction.commands()) {
+            note(entry.group, entry.index, command.key(), replica);
+            if (command instanceof Copy copy) {
+                note(entry.group, entry.index, copy.to(), replica);
+            } else if (command instanceof Divide) {
+                List.copyOf(entry.group.states.keySet()).forEach(key -> note(entry.group, entry.index, key, replica));
+            } else if (command instanceof Add && entry.isDone()) {
+                boolean unused = additions
+                        .computeIfAbsent(command.key(), none -> new HashSet<>())
+                        .add(number);
+            }
+        }
+    }
+
+    private static void note(Group group, long index, Key key, Replica replica) {
+        Value value = MOVED;
+        if (replica.slots().has(key)) {
+            Value found = replica.get(key);
+            value = found == null ? null : found.ahead(-replica.state().behind()); // by the clock of the log
+        }
+        group.states.computeIfAbsent(key, unused -> new TreeMap<>()).put(index, value);
+    }
+
+    private static void check(Replica replica, Key counter, long expected) {
+        if (!replica.slots().has(counter)) {
+            return; // Another group has it.
+        }
+        Value value = replica.get(counter);
+        long sum = value == null ? 0 : Long.parseLong(new String(value.bytes(), US_ASCII));
+        if (sum != expected) {
+            throw new Violation("a counter is at " + sum + " after " + expected + " additions");
+        }
+    }
+}

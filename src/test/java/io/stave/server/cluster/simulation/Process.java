@@ -1,0 +1,550 @@
+package io.stave.server.cluster.simulation;
+
+import com.alipay.sofa.jraft.entity.LogId;
+import com.alipay.sofa.jraft.entity.PeerId;
+import com.alipay.sofa.jraft.error.InvokeTimeoutException;
+import com.alipay.sofa.jraft.util.Endpoint;
+import com.google.protobuf.ByteString;
+import com.google.protobuf.BytesValue;
+import com.google.protobuf.Message;
+import com.google.protobuf.Struct;
+import io.stave.MergePolicy;
+import io.stave.Options;
+import io.stave.Stave;
+import io.stave.StaveException;
+import io.stave.engine.Engine;
+import io.stave.engine.io.CrashState;
+import io.stave.engine.io.SimulatedDirectory;
+import io.stave.server.cluster.group.GroupContext;
+import io.stave.server.cluster.group.Leadership;
+import io.stave.server.cluster.group.Member;
+import io.stave.server.cluster.group.NodeContext;
+import io.stave.server.cluster.group.ReplicaMachine;
+import io.stave.server.cluster.group.SimulatedMember;
+import io.stave.server.cluster.handoff.HandOffs;
+import io.stave.server.cluster.handoff.Others;
+import io.stave.server.cluster.machine.Machine;
+import io.stave.server.cluster.route.LocalShard;
+import io.stave.server.cluster.route.RemoteShard;
+import io.stave.server.cluster.route.Router;
+import io.stave.server.cluster.route.ShardClient;
+import io.stave.server.cluster.route.ShardService;
+import io.stave.server.cluster.route.SimulatedShards;
+import io.stave.server.cluster.simulation.Computer.Files;
+import io.stave.server.cluster.simulation.EngineFiles.Entry;
+import io.stave.server.cluster.simulation.EngineFiles.Snapshot;
+import io.stave.server.cluster.wire.Fields;
+import io.stave.server.cluster.wire.Link;
+import io.stave.server.cluster.wire.SimulatedLink;
+import io.stave.server.replica.Log;
+import io.stave.server.replica.Replica;
+import io.stave.server.replica.ReplicaState;
+import io.stave.server.service.Key;
+import io.stave.server.service.KeyValueService.Consistency;
+import io.stave.server.service.Offspring;
+import io.stave.server.service.ServiceException;
+import io.stave.server.service.ServiceException.Reason;
+import io.stave.server.service.Transaction;
+import io.stave.server.service.Transaction.Outcome;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.file.Path;
+import java.time.Instant;
+import java.time.InstantSource;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+
+/** A node from one start to its end: the real code above the engine and the network, which are simulated. */
+final class Process {
+
+    /** Nothing is in it: {@link SimulatedEngine} keeps the entries. */
+    private static final Stave NO_LOG = Engine.open(new SimulatedDirectory(), Options.defaults(), true);
+
+    private static final Path NOWHERE = Path.of("simulated");
+    private static final long SECOND = TimeUnit.SECONDS.toNanos(1);
+    private static final int ASKED_MILLIS = 5_000;
+
+    /** What others say of themselves is believed for so long. */
+    private static final long BELIEVED = TimeUnit.SECONDS.toNanos(3);
+
+    /** What a node says of itself each second. */
+    private record Report(PeerId name, long clock, boolean isCalm, long settled, List<Lead> leads) {}
+
+    private record Lead(int group, long term, long logTime, long applied) {}
+
+    /** What another node has said last, and when it was asked. */
+    private record Heard(Report report, long asked) {}
+
+    /** A replica, whose engine is started again when its disk has failed. */
+    private final class Part {
+        private final LocalShard shard;
+        private @Nullable SimulatedEngine engine;
+        private @Nullable Replica replica;
+
+        Part(int number) {
+            Files files = computer.files.get(number);
+            GroupContext context = GroupContext.of(number, NOWHERE, self, node, () -> divided(number));
+            Member.Starter starter = (unused, log, listener, takesPart) -> {
+                SimulatedEngine starting = new SimulatedEngine(
+                        number == GroupContext.HOME ? "data" : "shard-" + number,
+                        place,
+                        files.members,
+                        files.log,
+                        new Host(number, files));
+                if (replica != null) {
+                    files.data = files.data.crash(CrashState.everything()); // Its disk has failed.
+                }
+                computer.failsToCopy = false; // No start fails here.
+                Replica opened = new Replica(options -> store(files.data, options), log, Runnable::run, Map.of());
+                ReplicaMachine applying = SimulatedMember.machine(context, opened, starting);
+                Member member = SimulatedMember.of(context, opened, applying, starting, NO_LOG);
+                replica = opened;
+                engine = starting;
+                starting.start(applying);
+                return member;
+            };
+            this.shard =
+                    new LocalShard(context, new ShardClient(Process.this::call, number), starter, () -> {}, () -> {});
+        }
+    }
+
+    /** How the cluster knows this node: by another name after it has come back without its data. */
+    final PeerId self;
+
+    /** By what name the engines know it. */
+    final PeerId place;
+
+    /** At which true time. */
+    final long started;
+
+    final Router router;
+    final HandOffs handOffs;
+    private final Cluster cluster;
+    private final Computer computer;
+    private final NodeContext node;
+    private final SimulatedShards shards;
+    private final TreeMap<Integer, Part> parts = new TreeMap<>();
+    private final Map<Integer, RemoteShard> elsewhere = new HashMap<>();
+    private final Map<Integer, Leadership> leaderships = new HashMap<>();
+
+    private final Map<Process, SimulatedLink> links = new HashMap<>();
+
+    /** Those who wait for an answer of this node, and hear when it has ended. */
+    private final Set<Consumer<Throwable>> askers = new LinkedHashSet<>();
+
+    private final Map<PeerId, Heard> heard = new HashMap<>();
+
+    /** What this node is asked for by name. */
+    private final Map<String, Function<Struct, CompletableFuture<Struct>>> services = new HashMap<>();
+
+    Process(Cluster cluster, Computer computer, PeerId place) {
+        this.cluster = cluster;
+        this.computer = computer;
+        this.place = place;
+        this.self = cluster.name(place);
+        this.started = cluster.world.now();
+        computer.run(this);
+        Machine machine = computer.machine(this);
+        this.node = SimulatedMember.node(NOWHERE, machine);
+        this.shards = new SimulatedShards(this::shard, this::remote);
+        this.router = new Router(shards);
+        computer.files.keySet().forEach(this::open);
+        shards.refresh();
+        parts.keySet().forEach(this::divided);
+        this.handOffs = new HandOffs(self, node, shards, new Neighbours(), router, () -> true);
+        after(cluster.world.delay(0, 1_000_000), this::look);
+    }
+
+    private @Nullable LocalShard shard(int number) {
+        Part part = parts.get(number);
+        return part == null ? null : part.shard;
+    }
+
+    private RemoteShard remote(int number) {
+        return elsewhere.computeIfAbsent(
+                number,
+                unused -> SimulatedShards.remote(
+                        new ShardClient(this::call, number),
+                        node,
+                        leadership(number)::leader,
+                        () -> cluster.members(number)));
+    }
+
+    /** Who leads a group that has no replica here, as the others have said. */
+    private Leadership leadership(int number) {
+        return leaderships.computeIfAbsent(number, unused -> new Leadership(self, number));
+    }
+
+    void after(long nanos, Runnable action) {
+        computer.after(this, nanos, action);
+    }
+
+    // ---- replicas
+
+    /** Starts a replica from what is on the disk. */
+    void open(int number) {
+        parts.put(number, new Part(number));
+    }
+
+    private void divided(int parent) {
+        after(cluster.world.delay(100, 3_000_000), () -> {
+            if (!attempt(() -> makeOffspring(parent))) {
+                divided(parent);
+            }
+        });
+    }
+
+    /** Does something that is tried again the next time if a store is being opened again. */
+    private static boolean attempt(Runnable job) {
+        try {
+            job.run();
+            return true;
+        } catch (ServiceException | StaveException e) {
+            return false;
+        }
+    }
+
+    /** Makes this node's replicas of groups that have got slots of one that is here. */
+    private void makeOffspring(int parent) {
+        for (Offspring made : replica(parent).offspring()) {
+            int number = made.group();
+            if (!made.members().contains(place.toString()) || computer.files.containsKey(number)) {
+                continue;
+            }
+            SimulatedDirectory copy = computer.files.get(parent).data.afterCrash(CrashState.everything());
+            InstantSource then = InstantSource.fixed(Instant.ofEpochMilli(made.time()));
+            try (Stave store = store(copy, Options.defaults().clock(then))) {
+                ReplicaState.inherit(store, made);
+            }
+            Snapshot begin = new Snapshot(new LogId(made.index(), 1), copy);
+            GroupLog log = cluster.found(number, parent, begin);
+            computer.files.put(number, new Files(cluster.members(number), begin));
+            open(number);
+            log.compare(replica(number).digest());
+            if (engine(parent).isLeader()) {
+                engine(number).stand(false);
+            }
+        }
+    }
+
+    static Replica replica(SimulatedDirectory data, Log log) {
+        return new Replica(options -> store(data, options), log, Runnable::run, Map.of());
+    }
+
+    static Stave store(SimulatedDirectory data, Options options) {
+        return Engine.open(data, options.segmentLength(1 << 16).mergePolicy(MergePolicy.manual()), true);
+    }
+
+    /** The other nodes, which keep copies of what this one takes alone. */
+    private final class Neighbours implements Others {
+        private @Nullable Report said(PeerId node) {
+            Heard last = heard.get(node);
+            return last == null || computer.nanos() - last.asked > BELIEVED ? null : last.report;
+        }
+
+        @Override
+        public List<Endpoint> answering() {
+            return heard.keySet().stream()
+                    .filter(node -> said(node) != null)
+                    .map(PeerId::getEndpoint)
+                    .sorted(Comparator.comparing(Endpoint::toString))
+                    .toList();
+        }
+
+        @Override
+        public @Nullable Long settled(PeerId node) {
+            Report said = said(node);
+            return said == null ? null : said.settled;
+        }
+
+        @Override
+        public CompletableFuture<Struct> ask(Endpoint to, String what, Struct fields) {
+            CompletableFuture<Struct> answer = new CompletableFuture<>();
+            Struct request =
+                    fields.toBuilder().putFields("request", Fields.value(what)).build();
+            call(to, request, ASKED_MILLIS, (reply, failure) -> {
+                if (reply instanceof Struct said) {
+                    answer.complete(said);
+                } else {
+                    answer.completeExceptionally(new ServiceException(Reason.UNAVAILABLE, "no answer: " + failure));
+                }
+            });
+            return answer;
+        }
+
+        @Override
+        public void serve(String what, Function<Struct, CompletableFuture<Struct>> service) {
+            services.put(what, service);
+        }
+    }
+
+    /** How far this node has applied the log of a key's shard; 0 if it has no replica. */
+    long applied(Key key) {
+        Part part = parts.get(router.number(key));
+        return part == null ? 0 : replica(part.shard.context().number()).applied();
+    }
+
+    /** For how long this node's replicas may have missed writes, in milliseconds, as it says. */
+    long lag() {
+        return parts.values().stream()
+                .mapToLong(part -> part.shard.freshness().lag())
+                .max()
+                .orElse(0);
+    }
+
+    /** Has a group apply something. */
+    CompletableFuture<Outcome> execute(int group, Transaction transaction) {
+        return shards.shard(group).execute(transaction, Consistency.QUORUM);
+    }
+
+    private LocalShard home() {
+        return parts.get(GroupContext.HOME).shard;
+    }
+
+    /** Deletes what groups have given away. */
+    void clean() {
+        parts.values().forEach(part -> attempt(() -> part.shard.deleteForeign(() -> {})));
+    }
+
+    boolean has(int number) {
+        return parts.containsKey(number);
+    }
+
+    SimulatedEngine engine(int number) {
+        return Objects.requireNonNull(parts.get(number).engine);
+    }
+
+    Replica replica(int number) {
+        return Objects.requireNonNull(parts.get(number).replica);
+    }
+
+    /** Has a replica take a snapshot. */
+    void snapshot(int number) {
+        engine(number).snapshot(replica(number)::skipTo);
+    }
+
+    /** What the engine of one replica asks for. */
+    private final class Host implements EngineHost {
+        private final int group;
+        private final Files files;
+
+        Host(int group, Files files) {
+            this.group = group;
+            this.files = files;
+        }
+
+        @Override
+        public long nanos() {
+            return computer.nanos();
+        }
+
+        @Override
+        public long trueTime() {
+            return cluster.world.now();
+        }
+
+        @Override
+        public void after(long nanos, Runnable action) {
+            Process.this.after(nanos, action);
+        }
+
+        @Override
+        public void send(PeerId to, Consumer<SimulatedEngine> message) {
+            cluster.send(Process.this, to, other -> {
+                if (other.parts.containsKey(group)) {
+                    message.accept(other.engine(group));
+                }
+            });
+        }
+
+        @Override
+        public long delay() {
+            return cluster.world.delay(10, cluster.slowness(place));
+        }
+
+        @Override
+        public PeerId name(PeerId member) {
+            return cluster.name(member);
+        }
+
+        @Override
+        public boolean hasFailed() {
+            return files.data.failures() > 0;
+        }
+
+        @Override
+        public long patience() {
+            return (long) (SECOND * cluster.world.random.nextDouble());
+        }
+
+        @Override
+        public SimulatedDirectory copy() {
+            return files.data.afterCrash(CrashState.everything());
+        }
+
+        @Override
+        public void exchange(SimulatedDirectory copy) {
+            if (computer.failsToCopy) {
+                computer.failsToCopy = false;
+                throw new UncheckedIOException(new IOException("Input/output error"));
+            }
+            files.data = copy.afterCrash(CrashState.everything());
+        }
+
+        @Override
+        public void committed(long index, Entry entry) {
+            cluster.log(group).committed(index, entry, cluster.world.now());
+        }
+
+        @Override
+        public void applied(long index) {
+            if (cluster.world.chance(60) && parts.containsKey(group)) {
+                boolean unused =
+                        attempt(() -> cluster.log(group).compare(replica(group).digest()));
+            }
+        }
+    }
+
+    // ---- other nodes
+
+    /** Asks another node, as {@link io.stave.server.cluster.wire.Network#call} does. */
+    private void call(Endpoint to, Message request, long millis, Link.Callback callback) {
+        Process other = cluster.process(to);
+        if (other == null) {
+            after(cluster.world.delay(50, 1_000), () -> callback.accept(null, SimulatedLink.undone("refused")));
+            return;
+        }
+        SimulatedLink link = link(other);
+        long asked = computer.nanos();
+        long until = link.until(request, millis, asked);
+        boolean[] isOver = new boolean[1];
+        Link.Callback once = (answer, failure) -> {
+            if (!isOver[0]) {
+                isOver[0] = true;
+                callback.accept(answer, failure);
+            }
+        };
+        after(TimeUnit.MILLISECONDS.toNanos(millis), () -> once.accept(null, new InvokeTimeoutException("no answer")));
+        Consumer<Throwable> ended = failure -> after(0, () -> once.accept(null, failure));
+        other.askers.add(ended);
+        cluster.bring(this, other, () -> {
+            if (until != 0 && other.computer.nanos() >= until) {
+                cluster.bring(other, this, () -> once.accept(null, SimulatedLink.undone("it came late")));
+                return;
+            }
+            var unused = other.answer(request).thenAccept(reply -> {
+                long there = other.computer.nanos();
+                other.askers.remove(ended);
+                cluster.bring(other, this, () -> {
+                    if (!isOver[0]) {
+                        link.answered(reply, asked, there, computer.nanos(), once);
+                    }
+                });
+            });
+        });
+    }
+
+    private SimulatedLink link(Process other) {
+        return links.computeIfAbsent(other, unused -> new SimulatedLink(computer.nanos(), other.computer.nanos()));
+    }
+
+    private CompletableFuture<Message> answer(Message request) {
+        CompletableFuture<Message> reply;
+        try {
+            reply = request instanceof Struct wanted
+                    ? services.get(Fields.text(wanted, "request")).apply(wanted).thenApply(said -> said)
+                    : new ShardService(home(), this::shard, null)
+                            .reply(((BytesValue) request).getValue())
+                            .thenApply(BytesValue::of);
+        } catch (RuntimeException e) {
+            reply = CompletableFuture.failedFuture(e);
+        }
+        return reply.exceptionally(failure -> BytesValue.of(ByteString.EMPTY));
+    }
+
+    /** What all nodes do each second. */
+    private void look() {
+        long now = computer.nanos();
+        List<PeerId> members = cluster.members.stream().map(cluster::name).toList();
+        heard.keySet().retainAll(members);
+        for (PeerId peer : cluster.members) {
+            if (!peer.equals(place)) {
+                cluster.send(this, peer, other -> {
+                    Report said = other.report();
+                    long there = other.computer.nanos();
+                    cluster.send(other, place, unused -> {
+                        link(other).heard(there, computer.nanos());
+                        heard(said, now);
+                    });
+                });
+            }
+        }
+        node.clock().decide(self, members);
+        node.handOffs()
+                .othersAreCalm(members.stream()
+                        .filter(peer -> !peer.equals(self))
+                        .map(heard::get)
+                        .mapToLong(last -> last == null || !last.report.isCalm ? Long.MAX_VALUE : now - last.asked)
+                        .max()
+                        .orElse(0));
+        shards.refresh();
+        List<Runnable> jobs = new ArrayList<>(List.of(handOffs::watch));
+        parts.values().forEach(part -> jobs.add(part.shard::watch));
+        elsewhere.values().forEach(shard -> jobs.add(() -> SimulatedShards.watch(shard)));
+        jobs.forEach(Process::attempt);
+        after(SECOND, this::look);
+    }
+
+    private Report report() {
+        List<Lead> leads = new ArrayList<>();
+        parts.forEach((number, part) -> {
+            if (part.shard.member().leads()) {
+                GroupContext context = part.shard.context();
+                leads.add(new Lead(
+                        number,
+                        context.leadership().term(),
+                        context.clock().millis(),
+                        part.shard.member().applied()));
+            }
+        });
+        return new Report(
+                self,
+                node.clock().own(),
+                node.handOffs().isCalm(),
+                node.handOffs().settled(),
+                leads);
+    }
+
+    private void heard(Report said, long asked) {
+        node.clock().heard(said.name, said.clock, TimeUnit.NANOSECONDS.toMillis(computer.nanos() - asked));
+        heard.put(said.name, new Heard(said, asked));
+        for (Lead lead : said.leads) {
+            Part part = parts.get(lead.group);
+            if (part == null) {
+                leadership(lead.group).begins(said.name, lead.term);
+                shards.heard(lead.group, lead.logTime, lead.applied);
+            } else {
+                part.shard.context().leadership().begins(said.name, lead.term);
+                part.shard.context().heard(said.name, lead.logTime);
+            }
+        }
+    }
+
+    /** The process ends, and leaves what is on the disk. */
+    void end() {
+        computer.run(null);
+        askers.forEach(asker -> asker.accept(new IOException("the connection was closed")));
+    }
+}

@@ -1,0 +1,111 @@
+package io.stave.server.cluster.simulation;
+
+import static java.nio.charset.StandardCharsets.US_ASCII;
+
+import com.alipay.sofa.jraft.entity.PeerId;
+import io.stave.server.service.Command;
+import io.stave.server.service.Command.Delete;
+import io.stave.server.service.Command.Put;
+import io.stave.server.service.Command.SetExpiry;
+import io.stave.server.service.Key;
+import io.stave.server.service.KeyValueService.Consistency;
+import io.stave.server.service.Result;
+import io.stave.server.service.ServiceException;
+import io.stave.server.service.Transaction;
+import io.stave.server.service.Transaction.Outcome;
+import org.jspecify.annotations.Nullable;
+
+/** What a client has asked of a node, and was answered. Times are true ones in nanoseconds. */
+final class Request {
+
+    static final long NEVER = Long.MAX_VALUE;
+
+    /** The same for all attempts of a client to have one thing done. */
+    final int number;
+
+    final Transaction transaction;
+    final Consistency consistency;
+    final long begun;
+
+    /** The highest version in its part of the data that any client knew of when this began. */
+    final long floor;
+
+    /** The node that was asked. */
+    final PeerId place;
+
+    /** How far that had applied the log of the first key's shard when this began; 0 if it has no replica. */
+    final long appliedBefore;
+
+    /** Likewise when it ended. */
+    long appliedAfter;
+
+    /** For how many milliseconds the node may have missed writes, as it has said when this ended. */
+    long lag;
+
+    /** Whether that node had just been started, and may not know yet how old its data is. */
+    boolean isAnsweredByNewcomer;
+
+    /** {@link #NEVER} if there was no answer. */
+    long ended = NEVER;
+
+    @Nullable
+    Outcome outcome;
+
+    @Nullable
+    ServiceException failure;
+
+    Request(
+            int number,
+            Transaction transaction,
+            Consistency consistency,
+            long begun,
+            long floor,
+            PeerId place,
+            long appliedBefore) {
+        this.number = number;
+        this.transaction = transaction;
+        this.consistency = consistency;
+        this.begun = begun;
+        this.floor = floor;
+        this.place = place;
+        this.appliedBefore = appliedBefore;
+    }
+
+    Key key() {
+        return transaction.commands().get(0).key();
+    }
+
+    boolean isHandedOff() {
+        return outcome != null && outcome.result().status() == Result.Status.HANDED_OFF;
+    }
+
+    /** A command with keys and values that can be read. */
+    static String describe(Command command) {
+        String name = new String(command.key().bytes(), US_ASCII);
+        String rest = "";
+        if (command instanceof Put put) {
+            rest = " " + new String(put.value(), US_ASCII) + " " + put.expiry() + " "
+                    + put.condition().number();
+        } else if (command instanceof Delete delete) {
+            rest = " " + delete.condition().number();
+        } else if (command instanceof SetExpiry change) {
+            rest = " " + change.expiry();
+        }
+        return command.getClass().getSimpleName() + " " + name + rest;
+    }
+
+    @Override
+    public String toString() {
+        return "request " + number + " at " + begun / 1_000_000 + " ms, answered "
+                + (ended == NEVER ? "never" : "at " + ended / 1_000_000 + " ms") + ": "
+                + transaction.commands().stream().map(Request::describe).toList() + " -> "
+                + (outcome == null ? failure : describe(outcome));
+    }
+
+    static String describe(Outcome outcome) {
+        return outcome.results().stream()
+                .map(result -> result.status() + " " + result.number() + " @" + result.version())
+                .toList()
+                .toString();
+    }
+}

@@ -1,0 +1,118 @@
+package io.stave.server.cluster.simulation;
+
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.EnumSet;
+import java.util.List;
+import java.util.Random;
+import java.util.Set;
+
+/**
+ * What is to happen in a cluster, and when.
+ *
+ * @param wayMillis how far the nodes are from each other
+ */
+record Schedule(long seed, int nodes, int wayMillis, List<Step> steps) {
+
+    /** For so long clients and faults go on. */
+    private static final int MILLIS = 20_000;
+
+    private static final int REQUESTS = 200;
+    private static final int MOST_FAULTS = 14;
+    private static final int SNAPSHOTS = 20;
+
+    /** So many requests are under way when something happens to a node, for that is when they go wrong. */
+    private static final int BESIDE = 5;
+
+    private static final int BESIDE_MILLIS = 4;
+
+    /** What happens to a node, or to all of them. */
+    enum Kind {
+        REQUEST,
+        KILL,
+        POWER_CUT,
+        POWER_CUT_OF_ALL,
+        PAUSE,
+        CUT_OFF,
+        CUT_IN_TWO,
+        CUT_ONE_WAY,
+        SLOW_NETWORK,
+        SLOW_DISK,
+        FAILING_DISK,
+        FULL_DISK,
+        EMPTY_DISK,
+        CLOCK_JUMP,
+        CLOCKS_JUMP,
+        SNAPSHOT,
+        ELECTION,
+        DIVISION,
+        CLEANING
+    }
+
+    private static final Set<Kind> HARMLESS = EnumSet.of(Kind.REQUEST, Kind.SNAPSHOT, Kind.CLEANING, Kind.CLOCK_JUMP);
+
+    /**
+     * One of them.
+     *
+     * @param seed of all chance in it, so that it is the same without those before it
+     */
+    record Step(int millis, Kind kind, long seed) {
+        @Override
+        public String toString() {
+            return kind + " at " + millis;
+        }
+    }
+
+    static Schedule of(long seed) {
+        Random random = new Random(seed);
+        List<Step> steps = new ArrayList<>();
+        for (int i = 0; i < REQUESTS; i++) {
+            steps.add(new Step(1_500 + random.nextInt(MILLIS), Kind.REQUEST, random.nextLong()));
+        }
+        List<Kind> kinds = new ArrayList<>(List.of(Kind.values()));
+        kinds.remove(Kind.REQUEST);
+        if (random.nextBoolean()) { // Then a few kinds meet more often.
+            Collections.shuffle(kinds, random);
+            kinds = kinds.subList(0, 4);
+        }
+        if (random.nextBoolean()) {
+            steps.add(new Step(random.nextInt(MILLIS), Kind.DIVISION, random.nextLong()));
+        }
+        for (int i = random.nextInt(MOST_FAULTS); i > 0; i--) {
+            add(kinds.get(random.nextInt(kinds.size())), random, steps);
+        }
+        if (seed % 3 == 0) { // Logs are short, as under a heavy load: who is away for a moment needs a snapshot.
+            Random more = new Random(~seed);
+            for (int i = 0; i < SNAPSHOTS; i++) {
+                add(Kind.SNAPSHOT, more, steps);
+            }
+        }
+        steps.sort((one, other) -> Integer.compare(one.millis, other.millis));
+        return new Schedule(
+                seed, random.nextInt(4) == 0 ? 5 : 3, random.nextInt(5) == 0 ? random.nextInt(60) : 0, steps);
+    }
+
+    private static void add(Kind kind, Random random, List<Step> steps) {
+        int millis = BESIDE_MILLIS + random.nextInt(MILLIS);
+        for (int request = 0; request < BESIDE; request++) {
+            int before = random.nextInt(BESIDE_MILLIS);
+            steps.add(new Step(millis - before, Kind.REQUEST, random.nextLong()));
+        }
+        steps.add(new Step(millis, kind, random.nextLong()));
+    }
+
+    /** Whether nothing happens that holds up keys which are to expire. */
+    boolean isCalm() {
+        return wayMillis == 0 && steps.stream().allMatch(step -> HARMLESS.contains(step.kind));
+    }
+
+    /** Whether nothing makes writes slow. */
+    boolean isQuick() {
+        return wayMillis == 0
+                && steps.stream().noneMatch(step -> step.kind == Kind.SLOW_NETWORK || step.kind == Kind.SLOW_DISK);
+    }
+
+    Schedule with(List<Step> fewer) {
+        return new Schedule(seed, nodes, wayMillis, fewer);
+    }
+}

@@ -1,0 +1,247 @@
+package io.stave.server.commands;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.stave.Durability;
+import io.stave.cli.common.CommandException;
+import io.stave.cli.terminal.ExitCode;
+import io.stave.cli.terminal.Style;
+import io.stave.cli.terminal.Terminal;
+import io.stave.server.backup.Schedule;
+import io.stave.server.cluster.ClusterClient;
+import io.stave.server.cluster.Founding;
+import io.stave.server.cluster.NetworkTest;
+import io.stave.server.cluster.TestNodes;
+import io.stave.server.run.Server;
+import io.stave.server.run.StartException;
+import io.stave.server.run.TestServer;
+import java.io.ByteArrayOutputStream;
+import java.io.IOException;
+import java.io.PrintStream;
+import java.net.URI;
+import java.net.http.HttpClient;
+import java.net.http.HttpRequest;
+import java.net.http.HttpRequest.BodyPublishers;
+import java.net.http.HttpResponse;
+import java.net.http.HttpResponse.BodyHandlers;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.function.Predicate;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import picocli.CommandLine;
+
+/** Backups of a running server, by the commands that people type, and on a schedule. */
+class BackupCommandTest {
+
+    private static final HttpClient HTTP = HttpClient.newHttpClient();
+
+    private final ByteArrayOutputStream out = new ByteArrayOutputStream();
+    private final Terminal terminal =
+            new Terminal(new PrintStream(out, true), System.err, Style.PLAIN, Style.PLAIN, false);
+
+    @TempDir
+    private Path directory;
+
+    private String run(BackupCommand.OnTarget command, Object... words) throws IOException {
+        out.reset();
+        String[] typed = new String[words.length];
+        for (int i = 0; i < words.length; i++) {
+            typed[i] = words[i].toString();
+        }
+        new CommandLine(command).parseArgs(typed);
+        assertEquals(ExitCode.OK, command.call());
+        return out.toString(StandardCharsets.UTF_8);
+    }
+
+    private static Server start(Path data) {
+        return TestServer.in(data).durability(Durability.SYNC).start();
+    }
+
+    private static HttpResponse<String> ask(Server server, HttpRequest.Builder request, String path) {
+        URI uri = URI.create("http://127.0.0.1:" + server.httpPort() + path);
+        try {
+            return HTTP.send(request.uri(uri).build(), BodyHandlers.ofString());
+        } catch (IOException | InterruptedException e) {
+            throw new AssertionError(e);
+        }
+    }
+
+    private static void put(Server server, String value) {
+        assertEquals(
+                200,
+                ask(server, HttpRequest.newBuilder().PUT(BodyPublishers.ofString(value)), "/kv/hello")
+                        .statusCode());
+    }
+
+    private static String get(Server server, String path) {
+        return ask(server, HttpRequest.newBuilder(), path).body();
+    }
+
+    /** Has the data of the one node of a cluster spread over two shards. */
+    private static void divide(Path data) throws Exception {
+        try (ClusterClient client = new ClusterClient(data)) {
+            TestNodes.insist(() -> client.divide(2));
+            while (client.shards().size() < 2) {
+                Thread.sleep(50);
+            }
+        }
+    }
+
+    private static void await(Server server, String path, Predicate<String> wanted) throws InterruptedException {
+        while (!wanted.test(get(server, path))) {
+            Thread.sleep(50);
+        }
+    }
+
+    /** The system takes some hundred bytes for the address of a socket. */
+    @Test
+    void theServerIsReachedInADirectoryWithALongName() throws IOException {
+        Path data = directory.resolve("d".repeat(200)).resolve("e".repeat(200));
+        try (Server server = start(data)) {
+            put(server, "world");
+            assertTrue(run(new BackupCommand.Create(terminal), directory.resolve("target"), "--data", data)
+                    .contains(" holds "));
+        }
+    }
+
+    @Test
+    void howLongABackupIsKeptIsNotRounded() {
+        String said = List.of("20s", "90m", "1d", "36h", "7d").stream()
+                .map(time -> BackupCommand.ListAll.kept(Typed.time("--keep", time)))
+                .toList()
+                .toString();
+        assertEquals("[20 s, 90 min, 24 h, 36 h, 7 days]", said);
+    }
+
+    @Test
+    @Tag("long")
+    void eachBackupBecomesAServerOrAClusterAndThatHasBackupsToo() throws Exception {
+        Path target = directory.resolve("target");
+        Path data = directory.resolve("data");
+        try (Server server = start(data)) {
+            put(server, "one");
+            run(new BackupCommand.Create(terminal), target, "--data", data);
+            put(server, "two");
+            run(new BackupCommand.Create(terminal), target, "--data", data);
+        }
+        String[] lines = run(new BackupCommand.ListAll(terminal), target).split("\n");
+        assertEquals(3, lines.length);
+        Path first = directory.resolve("first");
+        run(new BackupCommand.Restore(terminal), target, lines[1].split(" ")[0], "--data", first);
+        try (Server server = start(first)) {
+            assertEquals("one", get(server, "/kv/hello"));
+        }
+        Path second = directory.resolve("second");
+        run(new BackupCommand.Restore(terminal), target, "--data", second);
+        Founding.found(second, "127.0.0.1:" + NetworkTest.freePort());
+        try (Server node = start(second)) {
+            await(node, "/readyz", "ready\n"::equals);
+            assertEquals("two", get(node, "/kv/hello"));
+            put(node, "three");
+            run(new BackupCommand.Create(terminal), target, "--data", second);
+            divide(second);
+            put(node, "four");
+            run(new BackupCommand.Create(terminal), target, "--data", second);
+        }
+        String[] all = run(new BackupCommand.ListAll(terminal), target).split("\n");
+        assertTrue(all[4].contains("2 shards"), all[4]);
+        Path spread = directory.resolve("spread");
+        run(new BackupCommand.Restore(terminal), target, all[4].split(" ")[0], "--data", spread);
+        try (Server server = start(spread)) {
+            assertEquals("four", get(server, "/kv/hello"));
+        }
+        String last = run(new BackupCommand.Verify(terminal), target).split("\n")[2];
+        assertTrue(last.endsWith("good"), last);
+        Path third = directory.resolve("third");
+        run(new BackupCommand.Restore(terminal), target, last.split(" ")[0], "--data", third);
+        try (Server server = start(third)) {
+            assertEquals("three", get(server, "/kv/hello"));
+        }
+    }
+
+    /** The checkpoint there is one of the store that was moved away. */
+    @Test
+    void aServerWhoseDataABackupHasReplacedIsBackedUpAgain() throws IOException {
+        Path target = directory.resolve("target");
+        Path data = directory.resolve("data");
+        try (Server server = start(data)) {
+            put(server, "one");
+            run(new BackupCommand.Create(terminal), target, "--data", data);
+        }
+        Files.move(data.resolve("store"), directory.resolve("lost"));
+        run(new BackupCommand.Restore(terminal), target, "--data", data);
+        try (Server server = start(data)) {
+            put(server, "two");
+            run(new BackupCommand.Create(terminal), target, "--data", data);
+        }
+        Path last = directory.resolve("last");
+        run(new BackupCommand.Restore(terminal), target, "--data", last);
+        try (Server server = start(last)) {
+            assertEquals("two", get(server, "/kv/hello"));
+        }
+    }
+
+    /** Without its disk the directory is empty, and looks like a new one. */
+    @Test
+    void aTargetThatIsGoneAfterARestartIsMissed() throws Exception {
+        Path target = directory.resolve("target");
+        Path data = directory.resolve("data");
+        Schedule.Plan plan = new Schedule.Plan(target.toString(), Duration.ofHours(1), Duration.ofDays(7));
+        try (Server server = start(data)) {
+            server.startBackups(plan);
+            await(server, "/metrics", figures -> figures.matches("(?s).*\nstave_backup_age_seconds [0-9].*"));
+        }
+        Files.move(target, directory.resolve("disk"));
+        Files.createDirectory(target);
+        try (Server server = start(data)) {
+            server.startBackups(plan);
+            await(server, "/api/v1/status", status -> status.contains("Is its disk mounted?"));
+            run(new BackupCommand.Create(terminal), target, "--data", data);
+        }
+    }
+
+    @Test
+    void backupsOnAScheduleTellTheirAgeAndWhatIsWrongAndTheServerStaysReady() throws Exception {
+        Path target = directory.resolve("target");
+        Files.writeString(target, "in the way");
+        Schedule.Plan plan = new Schedule.Plan(target.toString(), Duration.ofHours(1), Duration.ofDays(7));
+        try (Server server = start(directory.resolve("data"))) {
+            server.startBackups(plan);
+            await(server, "/metrics", figures -> figures.contains("stave_backup_failures_total 1.0"));
+            String status = get(server, "/api/v1/status");
+            assertTrue(status.contains("backups fail, and there is no backup yet"), status);
+            assertEquals("ready\n", get(server, "/readyz"));
+        }
+        Files.delete(target);
+        try (Server server = start(directory.resolve("data"))) {
+            server.startBackups(plan);
+            await(server, "/metrics", figures -> figures.matches("(?s).*\nstave_backup_age_seconds [0-9].*"));
+            assertTrue(get(server, "/api/v1/status").contains("\"problems\":[]"));
+        }
+    }
+
+    @Test
+    void restoreThatWasEndedEarlyIsNoEmptyServer() throws IOException {
+        Path data = directory.resolve("data");
+        Files.createDirectories(data.resolve("restoring/store"));
+        assertThrows(StartException.class, () -> start(data).close());
+        ClusterCommand.Create create = new ClusterCommand.Create(terminal);
+        create.data = data;
+        assertThrows(CommandException.class, create::call);
+    }
+
+    @Test
+    void withoutAServerThereIsNoBackup() {
+        CommandException refusal = assertThrows(
+                CommandException.class,
+                () -> run(new BackupCommand.Create(terminal), directory.resolve("target"), "--data", directory));
+        assertTrue(refusal.getMessage().contains("--data"), refusal.getMessage());
+    }
+}

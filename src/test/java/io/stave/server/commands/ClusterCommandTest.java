@@ -1,0 +1,317 @@
+package io.stave.server.commands;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertNotEquals;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import com.google.protobuf.ByteString;
+import io.grpc.Status.Code;
+import io.grpc.StatusRuntimeException;
+import io.lettuce.core.KeyValue;
+import io.lettuce.core.cluster.RedisClusterClient;
+import io.lettuce.core.cluster.api.StatefulRedisClusterConnection;
+import io.stave.Durability;
+import io.stave.cli.common.CommandException;
+import io.stave.cli.terminal.ExitCode;
+import io.stave.cli.terminal.Style;
+import io.stave.cli.terminal.Terminal;
+import io.stave.server.grpc.v1.PutRequest;
+import io.stave.server.grpc.v1.PutResponse;
+import io.stave.server.http.grpc.GrpcClient;
+import io.stave.server.run.Server;
+import io.stave.server.run.StartException;
+import io.stave.server.run.TestServer;
+import io.stave.server.service.ServiceException;
+import io.stave.server.util.Access;
+import io.stave.server.util.Grant;
+import io.stave.server.util.Grant.Right;
+import java.io.ByteArrayOutputStream;
+import java.io.PrintStream;
+import java.net.InetAddress;
+import java.net.ServerSocket;
+import java.net.URI;
+import java.net.http.HttpClient;
+import java.net.http.HttpRequest;
+import java.net.http.HttpRequest.BodyPublishers;
+import java.net.http.HttpResponse;
+import java.net.http.HttpResponse.BodyHandlers;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import picocli.CommandLine;
+import redis.clients.jedis.HostAndPort;
+import redis.clients.jedis.Jedis;
+import redis.clients.jedis.JedisCluster;
+import redis.clients.jedis.exceptions.JedisDataException;
+
+/** From one server to two that hold the same, and back to one, by the commands that people type. */
+class ClusterCommandTest {
+
+    private static final HttpClient HTTP = HttpClient.newHttpClient();
+
+    private final ByteArrayOutputStream out = new ByteArrayOutputStream();
+    private final Terminal terminal =
+            new Terminal(new PrintStream(out, true), System.err, Style.PLAIN, Style.PLAIN, false);
+
+    @TempDir
+    private Path directory;
+
+    private String run(NodeCommand command, Path data, String... words) throws Exception {
+        out.reset();
+        new CommandLine(command).parseArgs(words);
+        command.data = data;
+        assertEquals(ExitCode.OK, command.call());
+        return out.toString(StandardCharsets.UTF_8);
+    }
+
+    private static Server start(Path data, @Nullable String join) {
+        return TestServer.in(data).durability(Durability.SYNC).join(join).start();
+    }
+
+    private static String find(String pattern, String text) {
+        Matcher matcher = Pattern.compile(pattern).matcher(text);
+        assertTrue(matcher.find(), text);
+        return matcher.group(1);
+    }
+
+    private static HttpResponse<String> ask(Server server, HttpRequest.Builder request, String path) throws Exception {
+        URI uri = URI.create("http://127.0.0.1:" + server.httpPort() + path);
+        return HTTP.send(request.uri(uri).build(), BodyHandlers.ofString());
+    }
+
+    private static long put(Server server, String value) throws Exception {
+        String answer = ask(server, HttpRequest.newBuilder().PUT(BodyPublishers.ofString(value)), "/kv/hello")
+                .body();
+        return Long.parseLong(find("\"version\":(\\d+)", answer));
+    }
+
+    private static String get(Server server) throws Exception {
+        return ask(server, HttpRequest.newBuilder(), "/kv/hello").body();
+    }
+
+    private static void awaitReady(Server node) throws Exception {
+        while (ask(node, HttpRequest.newBuilder(), "/readyz").statusCode() != 200) {
+            Thread.onSpinWait();
+        }
+    }
+
+    private static void awaitRemoval(Server node) throws Exception {
+        while (!ask(node, HttpRequest.newBuilder(), "/readyz").body().contains("was removed")) {
+            Thread.onSpinWait();
+        }
+    }
+
+    /** The address of the node that follows, once there is one alone. */
+    private String follower(Path data) throws Exception {
+        String status = "";
+        while (status.split(" follows ", -1).length != 2) { // the nodes ask each other once a second
+            status = run(new ClusterStatusCommand(terminal), data);
+        }
+        return find("(127.0.0.1:\\d+) +follows", status);
+    }
+
+    @Test
+    void aServerOnItsOwnBecomesACluster() throws Exception {
+        Path first = directory.resolve("first");
+        Path second = directory.resolve("second");
+        long version;
+        try (Server alone = start(first, null)) {
+            version = put(alone, "world");
+        }
+        String word = find(
+                "--join (\\S+)",
+                run(new ClusterCommand.Create(terminal), first, "--cluster-address=127.0.0.1:" + TourNode.freePort()));
+        assertThrows(
+                CommandException.class, () -> run(new ClusterCommand.Create(terminal), first), "it is founded once");
+        try (Server founder = start(first, null)) {
+            assertEquals("world", get(founder));
+            try (Server other = start(second, word)) {
+                awaitReady(other);
+                assertEquals("world", get(other));
+                assertTrue(put(other, "moon") > version, "versions never go back");
+                assertEquals("moon", get(founder));
+                assertThrows(
+                        CommandException.class, () -> run(new ClusterCommand.Remove(terminal), first, "10.0.0.9:1"));
+                run(new ClusterCommand.Remove(terminal), first, follower(first));
+            }
+            assertEquals("moon", get(founder), "the other one is needed no more");
+        }
+    }
+
+    @Test
+    @Tag("long")
+    void aNodeLeavesWhenAnotherHasTakenItsPlace() throws Exception {
+        Path first = directory.resolve("first");
+        String word = find(
+                "--join (\\S+)",
+                run(new ClusterCommand.Create(terminal), first, "--cluster-address=127.0.0.1:" + TourNode.freePort()));
+        Path second = directory.resolve("second");
+        try (Server founder = start(first, null)) {
+            try (Server old = start(second, word)) {
+                awaitReady(old);
+                long version = put(old, "world");
+                String replaced = follower(first);
+                String inPlace = find("--join (\\S+)", run(new ClusterCommand.Replace(terminal), first, replaced));
+                assertEquals("world", get(old), "it stays until then");
+                try (Server next = start(directory.resolve("third"), inPlace)) {
+                    awaitReady(next);
+                    awaitRemoval(old);
+                    assertEquals("world", get(next));
+                    assertNotEquals(replaced, follower(first));
+                    assertTrue(put(founder, "moon") > version);
+                }
+                HttpRequest.Builder read = HttpRequest.newBuilder().header("X-Consistency-Level", "one");
+                assertEquals(503, ask(old, read, "/kv/hello").statusCode(), "its data gets old");
+                assertThrows(CommandException.class, () -> run(new ClusterStatusCommand(terminal), second));
+            }
+            assertThrows(ServiceException.class, () -> start(second, null));
+        }
+    }
+
+    /** It does not know yet that the cluster has tokens. */
+    @Test
+    void aNodeThatIsRestartedWhileItJoinsLetsNobodyIn() throws Exception {
+        Path first = directory.resolve("first");
+        Path second = directory.resolve("second");
+        String word = find(
+                "--join (\\S+)",
+                run(new ClusterCommand.Create(terminal), first, "--cluster-address=127.0.0.1:" + TourNode.freePort()));
+        String token = new Access(first).create(new Grant("shop", Right.READ, null));
+        try (Server founder = start(first, null)) {
+            start(second, word).close();
+            try (Server other = start(second, null)) {
+                int status =
+                        ask(other, HttpRequest.newBuilder(), "/api/v1/live").statusCode();
+                assertTrue(status == 503 || status == 401, "status " + status);
+                HttpRequest.Builder known = HttpRequest.newBuilder().header("Authorization", "Bearer " + token);
+                while (ask(other, known, "/api/v1/live").statusCode() != 200) {
+                    Thread.onSpinWait();
+                }
+                assertEquals(
+                        401,
+                        ask(founder, HttpRequest.newBuilder(), "/api/v1/live").statusCode());
+            }
+        }
+    }
+
+    @Test
+    void aNodeJoinsWithAnEmptyDirectoryAlone() throws Exception {
+        start(directory, null).close();
+        StartException refusal = assertThrows(StartException.class, () -> start(directory, "127.0.0.1:1/x"));
+        assertTrue(refusal.getMessage().contains("empty --data"), refusal.getMessage());
+        String secret = "/" + "x".repeat(48);
+        for (String word : List.of("no invitation", "127.0.0.1:1", "127.0.0.1:70000" + secret, "a b:1" + secret)) {
+            assertThrows(StartException.class, () -> start(directory.resolve("other"), word), word);
+        }
+        try (ServerSocket taken = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
+            String port = "127.0.0.1:" + taken.getLocalPort();
+            for (String address : List.of("127.0.0.1", "127.0.0.1:70000", "0.0.0.0:7380", port)) {
+                assertThrows(
+                        CommandException.class,
+                        () -> run(
+                                new ClusterCommand.Create(terminal),
+                                directory.resolve("other"),
+                                "--cluster-address=" + address),
+                        address);
+            }
+        }
+        assertThrows(NoSuchFileException.class, () -> run(new ClusterCommand.Add(terminal), directory));
+        assertTrue(Files.exists(directory.resolve("store")));
+    }
+
+    /** With one node of two: it keeps the writes until the other is back. */
+    @Test
+    @Tag("long")
+    void aNodeAloneTakesPlainWritesAtOne() throws Exception {
+        Path first = directory.resolve("first");
+        String word = find(
+                "--join (\\S+)",
+                run(new ClusterCommand.Create(terminal), first, "--cluster-address=127.0.0.1:" + TourNode.freePort()));
+        HttpRequest.Builder put =
+                HttpRequest.newBuilder().header("X-Consistency-Level", "one").PUT(BodyPublishers.ofString("late"));
+        try (Server founder = start(first, null)) {
+            Path second = directory.resolve("second");
+            try (Server other = start(second, word)) {
+                awaitReady(other);
+            }
+            HttpResponse<String> answer = ask(founder, put, "/kv/hello");
+            assertEquals(202, answer.statusCode());
+            assertEquals("{\"key\":\"hello\",\"handed_off\":true,\"replicas\":1}\n", answer.body());
+            assertEquals(202, ask(founder, put.DELETE(), "/kv/gone").statusCode());
+            assertAllElseIsRefused(founder);
+            String status = run(new ClusterStatusCommand(terminal), first);
+            assertTrue(status.contains("keeps 2 writes until"), status);
+            try (Server other = start(second, null)) {
+                while (!get(other).equals("late")) {
+                    Thread.onSpinWait();
+                }
+            }
+            assertTrue(run(new HandOffsCommand(terminal), first).contains("No write came too late"));
+        }
+    }
+
+    private static void assertAllElseIsRefused(Server alone) throws Exception {
+        HttpResponse<String> answer =
+                ask(alone, HttpRequest.newBuilder().PUT(BodyPublishers.ofString("sure")), "/kv/hello");
+        assertEquals(503, answer.statusCode());
+        assertTrue(answer.body().contains("\"UNAVAILABLE\""), answer.body());
+        assertTrue(answer.body().contains("nothing was written"), answer.body());
+        assertEquals(503, ask(alone, HttpRequest.newBuilder(), "/kv/hello").statusCode());
+        try (GrpcClient client = new GrpcClient(alone.httpPort())) {
+            PutRequest put = PutRequest.newBuilder()
+                    .setKey(ByteString.copyFromUtf8("hello"))
+                    .build();
+            StatusRuntimeException refusal = assertThrows(
+                    StatusRuntimeException.class, () -> client.call("Put", put, PutResponse.getDefaultInstance()));
+            assertEquals(Code.UNAVAILABLE, refusal.getStatus().getCode(), refusal.toString());
+        }
+        try (Jedis client = new Jedis("127.0.0.1", alone.redisPort(), 60_000)) {
+            String refusal = assertThrows(JedisDataException.class, () -> client.set("hello", "sure"))
+                    .getMessage();
+            assertTrue(refusal.startsWith("LOADING ") && refusal.contains("nothing was written"), refusal);
+        }
+    }
+
+    /** Clients for Redis Cluster learn which node leads which slots, and what lies in one slot works together. */
+    @Test
+    @Tag("long")
+    void clientsForRedisClusterFindTheShards() throws Exception {
+        Path data = directory.resolve("node");
+        String unused =
+                run(new ClusterCommand.Create(terminal), data, "--cluster-address=127.0.0.1:" + TourNode.freePort());
+        try (Server server = start(data, null)) {
+            String said = run(new ClusterCommand.Shards(terminal), data, "2");
+            assertTrue(said.contains("lies in 2 shards"), said);
+            assertTrue(run(new ClusterStatusCommand(terminal), data).contains("8192-16383"));
+            try (JedisCluster jedis = new JedisCluster(new HostAndPort("127.0.0.1", server.redisPort()), 60_000)) {
+                for (int i = 0; i < 100; i++) {
+                    assertEquals("OK", jedis.set("key" + i, "value" + i));
+                    assertEquals("value" + i, jedis.get("key" + i));
+                }
+                assertEquals("OK", jedis.mset("{a}1", "x", "{a}2", "y"));
+            }
+            RedisClusterClient client = RedisClusterClient.create("redis://127.0.0.1:" + server.redisPort());
+            try (StatefulRedisClusterConnection<String, String> lettuce = client.connect()) {
+                assertEquals("value7", lettuce.sync().get("key7"));
+                assertEquals(
+                        List.of("x", "y"),
+                        lettuce.sync().mget("{a}1", "{a}2").stream()
+                                .map(KeyValue::getValue)
+                                .toList());
+                // This client sends a part to each shard by itself.
+                assertEquals(2L, lettuce.sync().del("key1", "key2"));
+            } finally {
+                client.shutdown();
+            }
+        }
+    }
+}

@@ -1,0 +1,71 @@
+package io.stave.server.commands;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.stave.cli.common.CommandException;
+import io.stave.server.run.Server;
+import io.stave.server.run.TestServer;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.attribute.PosixFilePermissions;
+import java.util.List;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** What is made before a server starts, and what is left if it does not. */
+class DataDirectoryTest {
+
+    @TempDir
+    private Path directory;
+
+    @Test
+    void nobodyElseMayReadTheStoreAlsoWhereOthersMayEnterTheDirectory() throws IOException {
+        Files.setPosixFilePermissions(directory, PosixFilePermissions.fromString("rwxr-xr-x"));
+        assertTrue(DataDirectory.prepare(directory, false));
+        try (Server server = TestServer.in(directory).start()) {
+            assertTrue(server.httpPort() > 0);
+        }
+        for (String name : List.of("store", "checkpoint")) {
+            assertEquals(
+                    "rwx------", PosixFilePermissions.toString(Files.getPosixFilePermissions(directory.resolve(name))));
+        }
+        assertFalse(DataDirectory.prepare(directory, false), "its store is not new any more");
+        DataDirectory.giveUp(directory);
+        assertTrue(Files.exists(directory.resolve("store/MANIFEST")));
+    }
+
+    @Test
+    void backupsDoNotBelongIntoTheDirectoryOfTheServer() throws IOException {
+        Path data = Files.createDirectories(directory.resolve("data"));
+        Files.createDirectories(data.resolve("checkpoint"));
+        Path link = Files.createSymbolicLink(directory.resolve("link"), data);
+        for (String none : List.of("data", "data/.", "data/checkpoint", "link/checkpoint/a/b")) {
+            String target = directory.resolve(none).toString();
+            assertThrows(CommandException.class, () -> DataDirectory.checkBackups(link, target), target);
+        }
+        assertTrue(warnsOf(data, data.resolve("backups").toString()));
+        assertTrue(warnsOf(data, link.resolve("a/b").toString()));
+        assertFalse(warnsOf(data, directory.resolve("data2").toString()));
+        assertFalse(warnsOf(data, "s3://bucket/data"));
+    }
+
+    private static boolean warnsOf(Path data, String target) throws IOException {
+        return DataDirectory.checkBackups(data, target).isPresent();
+    }
+
+    /** An empty store would keep the directory from joining a cluster, and from a restore. */
+    @Test
+    void aServerThatDidNotStartLeavesNoStore() throws IOException {
+        assertTrue(DataDirectory.prepare(directory, false));
+        DataDirectory.giveUp(directory);
+        assertFalse(DataDirectory.prepare(directory, true));
+        try (Stream<Path> left = Files.list(directory)) {
+            assertEquals(List.of(), left.toList());
+        }
+    }
+}

@@ -1,0 +1,155 @@
+package io.stave.server.commands;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertNotNull;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.stave.Durability;
+import io.stave.server.Main;
+import io.stave.server.replica.local.LocalStore;
+import io.stave.server.run.Server;
+import io.stave.server.run.TestServer;
+import io.stave.server.service.Key;
+import io.stave.server.service.KeyValueService.Consistency;
+import io.stave.server.service.Namespace;
+import io.stave.server.service.Value;
+import java.io.BufferedReader;
+import java.io.IOException;
+import java.net.URI;
+import java.net.http.HttpClient;
+import java.net.http.HttpRequest;
+import java.net.http.HttpRequest.BodyPublishers;
+import java.net.http.HttpResponse.BodyHandlers;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
+import java.util.Random;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.LongSupplier;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** {@code stave follow}, as a process of its own. */
+class FollowCommandTest {
+
+    private static final Pattern LAG = Pattern.compile("lag ([0-9.]+) (ms|s), .*");
+    private static final int KILLS = 2;
+    private static final int LONGEST_LIFE_MILLIS = 300;
+
+    /** So long a line may be on its way. */
+    private static final int PRINTING_MILLIS = 3_500;
+
+    @TempDir
+    private Path directory;
+
+    private Process follow(Server server) throws IOException {
+        return new ProcessBuilder(
+                        Path.of(System.getProperty("java.home"), "bin", "java").toString(),
+                        "-XX:TieredStopAtLevel=1",
+                        "-cp",
+                        System.getProperty("java.class.path"),
+                        Main.class.getName(),
+                        "follow",
+                        "--every=50ms",
+                        "http://127.0.0.1:" + server.httpPort(),
+                        directory.resolve("copy").toString())
+                .redirectErrorStream(true)
+                .start();
+    }
+
+    /** Waits until it says that it is younger than something. */
+    private static void awaitLag(BufferedReader printed, LongSupplier millis, StringBuilder said) throws IOException {
+        double lag = Double.MAX_VALUE;
+        while (lag >= millis.getAsLong()) {
+            String line = printed.readLine();
+            assertNotNull(line, said::toString);
+            said.append(line).append('\n');
+            Matcher found = LAG.matcher(line);
+            if (found.matches()) {
+                lag = Double.parseDouble(found.group(1)) * (found.group(2).equals("s") ? 1_000 : 1);
+            }
+        }
+    }
+
+    /** Sets all keys of both namespaces to a number, those of each in one batch. */
+    private static void write(HttpClient client, Server server, int number) throws IOException, InterruptedException {
+        for (String namespace : List.of("default", "second")) {
+            String batch = "[{'op':'put','key':'a','value':'%d'},{'op':'put','key':'b','value':'%d'}]"
+                    .replace('\'', '"')
+                    .replace("%d", String.valueOf(number));
+            URI place = URI.create("http://127.0.0.1:" + server.httpPort() + "/api/v1/batch?namespace=" + namespace);
+            HttpRequest request = HttpRequest.newBuilder(place)
+                    .POST(BodyPublishers.ofString(batch))
+                    .build();
+            assertEquals(200, client.send(request, BodyHandlers.discarding()).statusCode());
+        }
+    }
+
+    private static int number(LocalStore store, String namespace, String key) {
+        Value value = store.get(Key.of(Namespace.of(namespace), key.getBytes(UTF_8)), Consistency.ONE)
+                .join();
+        return value == null ? -1 : Integer.parseInt(new String(value.bytes(), UTF_8));
+    }
+
+    /** {@return the number that the copy has, which no batch may have reached in part} */
+    private int copied(String namespace) {
+        try (LocalStore store = LocalStore.open(directory.resolve("copy/store"), Durability.OS, Map.of())) {
+            int number = number(store, namespace, "a");
+            assertEquals(number, number(store, namespace, "b"));
+            return number;
+        }
+    }
+
+    @Test
+    void copySurvivesKillsAndSaysHowOldItIs() throws Exception {
+        Random random = new Random(45);
+        HttpClient client = HttpClient.newHttpClient();
+        try (Server server = TestServer.in(directory.resolve("source")).start()) {
+            write(client, server, 0);
+            AtomicBoolean ends = new AtomicBoolean();
+            CompletableFuture<Integer> last = CompletableFuture.supplyAsync(() -> {
+                int number = 0;
+                try {
+                    while (!ends.get()) {
+                        write(client, server, ++number);
+                    }
+                } catch (IOException | InterruptedException e) {
+                    throw new AssertionError(e);
+                }
+                return number;
+            });
+            int before = 0;
+            for (int i = 0; i < KILLS; i++) {
+                Process process = follow(server);
+                try (BufferedReader printed = process.inputReader()) {
+                    awaitLag(printed, () -> Long.MAX_VALUE, new StringBuilder());
+                    Thread.sleep(random.nextInt(LONGEST_LIFE_MILLIS)); // the moment of the kill
+                } finally {
+                    assertTrue(process.isAlive());
+                    int unused = process.destroyForcibly().waitFor();
+                }
+                int number = copied("default");
+                assertTrue(number >= before, number + " after " + before);
+                before = number;
+            }
+            assertTrue(before > 0);
+            ends.set(true);
+            int number = last.join();
+            long ended = System.nanoTime();
+            Process process = follow(server);
+            StringBuilder said = new StringBuilder();
+            try (BufferedReader printed = process.inputReader()) {
+                awaitLag(printed, () -> (System.nanoTime() - ended) / 1_000_000 - PRINTING_MILLIS, said);
+            } finally {
+                process.destroy();
+                assertEquals(0, process.waitFor(), said::toString);
+            }
+            assertEquals(number, copied("default"), said::toString);
+            assertEquals(number, copied("second"), said::toString);
+        }
+    }
+}

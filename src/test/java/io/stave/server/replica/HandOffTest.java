@@ -1,0 +1,422 @@
+package io.stave.server.replica;
+
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
+import static java.nio.charset.StandardCharsets.US_ASCII;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertNull;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.stave.server.cluster.node.HandOffStore;
+import io.stave.server.cluster.node.HandOffStore.Item;
+import io.stave.server.replica.codec.Answer;
+import io.stave.server.replica.codec.TransactionForm;
+import io.stave.server.service.Command;
+import io.stave.server.service.Command.Delete;
+import io.stave.server.service.Command.Get;
+import io.stave.server.service.Command.Put;
+import io.stave.server.service.Command.SetExpiry;
+import io.stave.server.service.Condition;
+import io.stave.server.service.HandOff;
+import io.stave.server.service.HandOff.Refusal;
+import io.stave.server.service.Key;
+import io.stave.server.service.Namespace;
+import io.stave.server.service.Result;
+import io.stave.server.service.ServiceException;
+import io.stave.server.service.ServiceException.Reason;
+import io.stave.server.service.Slots;
+import io.stave.server.service.Transaction;
+import io.stave.server.service.Transaction.Idempotency;
+import io.stave.server.service.Transaction.Requirement;
+import io.stave.server.service.Value;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.file.DirectoryStream;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
+import java.util.stream.IntStream;
+import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Which writes that come late are still applied, and what is kept of them until then. */
+class HandOffTest {
+
+    private static final Key KEY = Key.of(Namespace.DEFAULT, "k".getBytes(US_ASCII));
+    private static final Key OTHER = Key.of(Namespace.DEFAULT, "other".getBytes(US_ASCII));
+    private static final long START = HandOff.REMEMBERED_MILLIS;
+    private static final int ALL = TransactionForm.NOTES_CONDITIONS | TransactionForm.NOTES_TIMES;
+
+    @TempDir
+    private Path directory;
+
+    private Replica replica;
+    private int notes = ALL;
+
+    /** The last one at each time. */
+    private final TreeMap<Long, Long> versions = new TreeMap<>(Map.of(Long.MIN_VALUE, 0L));
+
+    @BeforeEach
+    void open() {
+        replica = new Replica(directory.resolve("data"), unused -> new CompletableFuture<>(), Runnable::run);
+    }
+
+    @AfterEach
+    void close() {
+        replica.close();
+    }
+
+    /** Has the log bring something so many milliseconds after the start. */
+    private Answer bring(long time, Transaction transaction) {
+        byte[] entry = TransactionForm.encode(transaction);
+        TransactionForm.stamp(entry, START + time, notes);
+        Answer answer = replica.apply(replica.applied() + 1, ByteBuffer.wrap(entry));
+        replica.commit();
+        versions.put(time, replica.applied());
+        return answer;
+    }
+
+    private Result at(long time, Transaction transaction) {
+        return bring(time, transaction).get().result();
+    }
+
+    private Result at(long time, Command command) {
+        return at(time, Transaction.of(command));
+    }
+
+    private static Put put(String value, long expiry, Condition condition) {
+        return new Put(KEY, value.getBytes(US_ASCII), null, expiry, condition, false);
+    }
+
+    private static Put put(String value) {
+        return put(value, Value.NEVER, Condition.NONE);
+    }
+
+    /** A write of a node that has known all up to ten milliseconds before. */
+    private HandOff handOff(long taken, Command write) {
+        long known = versions.floorEntry(taken - 10).getValue();
+        return new HandOff(write, START + taken, START + taken - 10, known);
+    }
+
+    private static void refused(Refusal expected, Result result) {
+        assertFalse(result.done());
+        assertEquals(expected, Refusal.values()[(int) result.number()]);
+    }
+
+    private @Nullable String value() {
+        Value value = replica.get(KEY);
+        return value == null ? null : new String(value.bytes(), US_ASCII);
+    }
+
+    @Test
+    void theNewerWriteStays() {
+        at(10, put("log"));
+        refused(Refusal.OLDER, at(50, handOff(9, put("late"))));
+        assertTrue(at(51, handOff(20, put("late"))).done());
+        assertEquals("late", value());
+        assertEquals(START + 20, replica.get(KEY).written());
+        refused(Refusal.OLDER, at(52, handOff(19, new Delete(KEY))));
+        assertTrue(at(53, handOff(21, new Delete(KEY))).done());
+        assertNull(value());
+        refused(Refusal.OLDER, at(54, handOff(20, put("later"))));
+    }
+
+    @Test
+    void deletesAndExpiriesAreRememberedForADay() {
+        at(1, put("log"));
+        at(10, new Delete(KEY));
+        refused(Refusal.OLDER, at(20, handOff(9, put("late"))));
+        at(21, new Delete(KEY));
+        refused(Refusal.OLDER, at(22, handOff(20, put("late"))));
+        at(30, put("log", START + 40, Condition.NONE));
+        refused(Refusal.OLDER, at(50, handOff(29, put("late"))));
+        at(60, put("log"));
+        at(70, new SetExpiry(KEY, START + 80, SetExpiry.When.ALWAYS));
+        refused(Refusal.OLDER, at(90, handOff(69, put("late"))));
+        at(92, new Put(OTHER, new byte[1]));
+        at(95, new Command.Copy(OTHER, KEY, true, false));
+        refused(Refusal.OLDER, at(99, handOff(94, put("late"))));
+        at(100, new Delete(KEY));
+        long day = HandOff.REMEMBERED_MILLIS;
+        refused(Refusal.OLDER, at(day + 98, handOff(99, put("late"))));
+        refused(Refusal.LATE, at(day + 101, handOff(101, put("late"))));
+        assertTrue(at(day + 101, handOff(102, put("late"))).done());
+    }
+
+    @Test
+    void aWriteUnderAConditionStays() {
+        at(10, put("lock", Value.NEVER, Condition.ABSENT));
+        refused(Refusal.CONDITIONAL, at(30, handOff(19, put("late"))));
+        assertTrue(at(31, handOff(20, put("late"))).done(), "the node knew of it");
+        Transaction checked =
+                new Transaction(List.of(put("log")), List.of(new Requirement(KEY, Condition.PRESENT)), false, null);
+        at(40, checked);
+        refused(Refusal.CONDITIONAL, at(50, handOff(45, new Delete(KEY))));
+        at(51, put("log"));
+        assertTrue(at(60, handOff(55, put("late"))).done(), "what was put under a condition is gone");
+        at(70, put("lock", START + 80, Condition.PRESENT));
+        at(71, new SetExpiry(KEY, START + 100, SetExpiry.When.ALWAYS));
+        refused(Refusal.CONDITIONAL, at(90, handOff(79, put("late"))));
+    }
+
+    @Test
+    void aClockThatIsAheadKeepsNothingOut() {
+        assertTrue(at(10, handOff(5_000, put("late"))).done());
+        assertTrue(at(12, handOff(11, put("later"))).done());
+        assertEquals("later", value());
+    }
+
+    @Test
+    void whatHasExpiredMeanwhileIsGone() {
+        at(10, put("log"));
+        assertTrue(at(50, handOff(20, put("late", START + 30, Condition.NONE))).done());
+        assertNull(value());
+    }
+
+    @Test
+    void theSameHandOffCountsOnce() {
+        Item item = Item.of("a:1:2", handOff(10, put("late")));
+        assertTrue(at(20, item.transaction()).done());
+        at(30, put("log"));
+        assertTrue(at(40, item.transaction()).done(), "it is answered as before");
+        assertEquals("log", value());
+    }
+
+    /** A delete costs nothing more as long as no node takes hand-offs. */
+    @Test
+    void nothingIsNotedUnlessTheLeaderSaysSo() {
+        notes = TransactionForm.NOTES_CONDITIONS;
+        at(1, put("log"));
+        at(2, new Delete(KEY));
+        at(3, new Delete(KEY));
+        assertEquals(1, replica.stats().keys(), "how far the log is applied");
+    }
+
+    /** What is noted about a key that has moved, about other keys, or of later requests is no part of a new shard. */
+    @Test
+    void shardsThatWereMadeLateAreEqual() {
+        int slot = Slots.of(KEY);
+        Slots given = slot < Slots.COUNT / 2 ? new Slots(0, slot + 1) : new Slots(slot, Slots.COUNT);
+        Key stays = IntStream.range(0, 100)
+                .mapToObj(number -> Key.of(Namespace.DEFAULT, new byte[] {(byte) number}))
+                .filter(key -> !given.has(key))
+                .findFirst()
+                .orElseThrow();
+        at(1, put("log"));
+        at(2, new Delete(KEY));
+        at(3, new Command.Divide(7, given, List.of("a:1:2")));
+        List<String> digests = new ArrayList<>();
+        for (int time = 4; time < 6; time++) {
+            Idempotency once = new Idempotency(Namespace.DEFAULT, new byte[] {(byte) time}, new byte[32]);
+            at(time, new Transaction(List.of(new Delete(stays)), List.of(), false, once));
+            Answer noted = bring(time, Transaction.of(new Put(KEY.due(), new byte[] {(byte) time})));
+            Path copy = directory.resolve("copy" + time);
+            replica.checkpoint(copy);
+            ReplicaState.inherit(copy, replica.offspring().get(0));
+            try (Replica made = new Replica(copy, unused -> new CompletableFuture<>(), Runnable::run)) {
+                digests.add(made.digest());
+            }
+        }
+        assertEquals(digests.get(0), digests.get(1));
+    }
+
+    /** The time of the log stands still while a write waits, and the next entry has the same. */
+    @Test
+    void aWriteGivesWayToWhatCameAtTheTimeOfTheLastEntryThatItsNodeKnew() {
+        at(10, put("known"));
+        HandOff late = replica.handOff(put("late"), START + 10);
+        HandOff other = replica.handOff(new Put(OTHER, new byte[1]), START + 10);
+        at(10, put("next"));
+        refused(Refusal.OLDER, at(20, late));
+        assertTrue(at(21, other).done());
+        assertTrue(at(22, replica.handOff(put("later"), START + 21)).done(), "the node knew of all that was there");
+    }
+
+    /** While nobody led, its node has counted on, and the log has not. */
+    @Test
+    void aWriteWithAnUnsureTimeGivesWayToAllThatItsNodeDidNotKnowOf() {
+        at(10, put("known"));
+        HandOff first = replica.handOff(put("first"), START + 30);
+        HandOff unsure = new HandOff(put("unsure"), START + 40, first.since(), first.known(), false);
+        assertTrue(at(50, unsure).done());
+        refused(Refusal.OLDER, at(51, first)); // another node brings it, which has a copy
+        at(52, put("next"));
+        refused(Refusal.OLDER, at(60, new HandOff(put("late"), START + 55, first.since(), first.known(), false)));
+        refused(Refusal.LATE, at(11 + HandOff.REMEMBERED_MILLIS, unsure));
+    }
+
+    /** Replicas of the first release apply the same entry, and have to come to the same end. */
+    @Test
+    void aWriteWithoutAVersionIsJudgedByItsTimes() {
+        at(10, put("lock", Value.NEVER, Condition.ABSENT));
+        refused(Refusal.OLDER, at(20, new HandOff(put("late"), START + 10, START + 10, HandOff.NO_VERSION)));
+        refused(Refusal.CONDITIONAL, at(21, new HandOff(put("late"), START + 15, START + 9, HandOff.NO_VERSION)));
+        assertTrue(at(22, new HandOff(put("late"), START + 15, START + 10, HandOff.NO_VERSION))
+                .done());
+        assertEquals(START + 15, replica.get(KEY).written());
+    }
+
+    @Test
+    void aWriteWithoutAVersionGivesWayToALockOfTheLastMomentThatItsNodeKnew() {
+        at(10, put("known"));
+        HandOff late = replica.handOff(put("late"), START + 30).byTimesAlone();
+        at(10, put("lock", Value.NEVER, Condition.PRESENT));
+        refused(Refusal.CONDITIONAL, at(40, late));
+    }
+
+    /** Each upgrade is a restart, after which a node is unsure of all that it has kept. */
+    @Test
+    void aWriteWithoutAVersionKeepsItsTime() {
+        at(10, put("known"));
+        HandOff older = replica.handOff(put("older"), START + 20).byTimesAlone();
+        HandOff newer = replica.handOff(put("newer"), START + 30).byTimesAlone().at(START + 30, false);
+        assertEquals(newer, newer.at(START + 30, true), "its form has no place for a doubt");
+        assertTrue(at(40, newer).done());
+        refused(Refusal.OLDER, at(41, older));
+    }
+
+    /** Another shard has it, whose log may say that it is earlier. */
+    @Test
+    void aNodeKnowsNothingOfAKeyThatHasMoved() {
+        at(10, put("known"));
+        at(11, new Command.Divide(7, Slots.ALL, List.of("a:1:2")));
+        HandOff late = replica.handOff(put("late"), START + 12);
+        assertEquals(0, late.known());
+        assertTrue(late.since() <= START - HandOff.REMEMBERED_MILLIS / 4, "not since it was divided");
+    }
+
+    @Test
+    void readsSeeWhatWillBeApplied() {
+        at(10, put("log"));
+        for (long taken = 9; taken <= 11; taken += 2) {
+            Transaction reads =
+                    new Transaction(List.of(handOff(taken, put("late")), new Get(KEY)), List.of(), false, null);
+            Value seen = replica.get(reads, START + 20).results().get(1).value();
+            assertEquals(taken < 10 ? "log" : "late", new String(seen.bytes(), US_ASCII));
+            assertEquals("log", value());
+        }
+    }
+
+    @Test
+    void theStoreKeepsTheNewestOfAKeyAndWhatWasRefused() {
+        Item first = Item.of("a:1:2", handOff(10, put("first")));
+        Item second = Item.of("a:1:2", handOff(20, put("second")));
+        try (HandOffStore store = new HandOffStore(directory.resolve("kept"))) {
+            assertNull(store.get(KEY));
+            store.add(second);
+            store.add(first);
+            assertEquals(second.id(), store.get(KEY).id());
+            second = store.take("a:1:2", second.write());
+            assertEquals(START + 21, store.get(KEY).write().taken(), "it came later, whatever the clock says");
+            store.remove(first);
+            assertEquals(1, store.waitingCount());
+        }
+        assertEquals(1, HandOffStore.read(directory.resolve("kept"), 9).size());
+        try (HandOffStore store = new HandOffStore(directory.resolve("kept"))) {
+            store.open();
+            assertEquals(1, store.waitingCount());
+            Item found = store.waiting(null, 9).get(0);
+            assertEquals(List.of(), store.waiting(found, 9));
+            store.refuse(found, "why");
+            assertNull(store.get(KEY));
+            assertEquals(0, store.waitingCount());
+            Item refused = store.refused(null, 9).get(0);
+            assertEquals("why", refused.refusal());
+            assertEquals(second.id(), refused.id());
+            store.remove(refused);
+            assertEquals(0, store.refusedCount());
+        }
+    }
+
+    @Test
+    void noMoreIsKeptThanMayWait() {
+        HandOff more = handOff(11, new Put(OTHER, new byte[600]));
+        try (HandOffStore store = new HandOffStore(directory.resolve("kept"), 1_000)) {
+            Item first = store.take("a:1:2", handOff(10, put("x".repeat(600))));
+            ServiceException refusal = assertThrows(ServiceException.class, () -> store.take("a:1:2", more));
+            assertEquals(Reason.DISK_FULL, refusal.reason());
+            assertNull(store.get(OTHER));
+            store.remove(first);
+            assertEquals(more.taken(), store.take("a:1:2", more).write().taken());
+        }
+    }
+
+    @Test
+    void whatIsDamagedKeepsNothingElseBack() throws IOException {
+        Path kept = directory.resolve("kept");
+        byte[] damaged = "damaged".getBytes(US_ASCII);
+        try (HandOffStore store = new HandOffStore(kept)) {
+            assertTrue(store.isWhole(), "there is nothing");
+            store.add(Item.of("a:1:2", handOff(10, new Put(KEY, damaged))));
+            store.add(Item.of("a:1:2", handOff(10, new Put(OTHER, new byte[1]))));
+        }
+        try (DirectoryStream<Path> segments = Files.newDirectoryStream(kept, "*.seg")) {
+            for (Path segment : segments) {
+                String bytes = Files.readString(segment, ISO_8859_1);
+                Files.writeString(segment, bytes.replace("damaged", "DAMAGED"), ISO_8859_1);
+            }
+        }
+        try (HandOffStore store = new HandOffStore(kept)) {
+            store.open();
+            assertTrue(store.isRead());
+            assertFalse(store.isWhole(), "another node may have a copy");
+            List<Item> left = store.waiting(null, 9);
+            assertEquals(
+                    List.of(OTHER),
+                    left.stream().map(item -> item.write().key()).toList());
+        }
+    }
+
+    @Test
+    void ofACopyTheNodeThatHasTakenItHearsLater() {
+        Item copy = Item.of("b:1:2", handOff(10, put("copy")));
+        try (HandOffStore store = new HandOffStore(directory.resolve("kept"))) {
+            store.add(copy);
+            store.finish(copy);
+            assertNull(store.get(KEY));
+            assertEquals(0, store.waitingCount() + store.refusedCount());
+            assertEquals(copy.id(), store.done(null, 9).get(0).id());
+        }
+        try (HandOffStore store = new HandOffStore(directory.resolve("kept"))) {
+            store.open();
+            assertEquals(1, store.doneCount());
+            store.remove(store.done(null, 9).get(0));
+            assertEquals(0, store.doneCount());
+        }
+    }
+
+    /** A node without a majority cannot judge a condition: two clients would hold one lock. */
+    @Test
+    void onlyWritesThatDependOnNothingCanWait() {
+        byte[] value = new byte[1];
+        assertTrue(HandOff.fits(Transaction.of(new Put(KEY, value))));
+        assertTrue(HandOff.fits(Transaction.of(new Delete(KEY))));
+        for (Command other : List.of(
+                put("lock", Value.NEVER, Condition.ABSENT),
+                put("lock", Value.NEVER, Condition.PRESENT),
+                put("lock", Value.NEVER, Condition.version(1)),
+                put("value", Command.KEEP_EXPIRY, Condition.NONE),
+                new Put(KEY, value, null, Value.NEVER, Condition.NONE, true),
+                new Put(KEY, value, new Value.Chunks(1, 9), null, Value.NEVER, Condition.NONE, false),
+                new Delete(KEY, Condition.version(1), false),
+                new Delete(KEY, Condition.NONE, true),
+                new Command.Add(KEY, 1),
+                new Put(KEY.lastWrite(), value))) {
+            assertFalse(HandOff.fits(Transaction.of(other)), other::toString);
+        }
+        List<Command> one = List.of(new Put(KEY, value));
+        Requirement required = new Requirement(OTHER, Condition.ABSENT);
+        assertFalse(HandOff.fits(new Transaction(one, List.of(required), false, null)));
+        Transaction.Idempotency once = new Transaction.Idempotency(Namespace.DEFAULT, value, new byte[32]);
+        assertFalse(HandOff.fits(new Transaction(one, List.of(), false, once)));
+        assertFalse(HandOff.fits(new Transaction(List.of(one.get(0), one.get(0)), List.of(), false, null)));
+    }
+}

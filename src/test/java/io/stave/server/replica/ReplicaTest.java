@@ -1,0 +1,559 @@
+package io.stave.server.replica;
+
+import static java.nio.charset.StandardCharsets.US_ASCII;
+import static org.junit.jupiter.api.Assertions.assertArrayEquals;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertNull;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.stave.Durability;
+import io.stave.Stave;
+import io.stave.StoreListener;
+import io.stave.server.cluster.route.Question;
+import io.stave.server.replica.codec.Answer;
+import io.stave.server.replica.codec.TransactionForm;
+import io.stave.server.replica.local.LocalStore;
+import io.stave.server.service.Command;
+import io.stave.server.service.Command.Add;
+import io.stave.server.service.Command.AddChunk;
+import io.stave.server.service.Command.Append;
+import io.stave.server.service.Command.Copy;
+import io.stave.server.service.Command.Delete;
+import io.stave.server.service.Command.Divide;
+import io.stave.server.service.Command.DropChunks;
+import io.stave.server.service.Command.Get;
+import io.stave.server.service.Command.Put;
+import io.stave.server.service.Command.PutNew;
+import io.stave.server.service.Command.RaiseVersions;
+import io.stave.server.service.Command.SetExpiry;
+import io.stave.server.service.Command.SetRange;
+import io.stave.server.service.Condition;
+import io.stave.server.service.Key;
+import io.stave.server.service.KeyValueService.Consistency;
+import io.stave.server.service.Namespace;
+import io.stave.server.service.Offspring;
+import io.stave.server.service.Result;
+import io.stave.server.service.Result.Status;
+import io.stave.server.service.ServiceException;
+import io.stave.server.service.ServiceException.Reason;
+import io.stave.server.service.Slots;
+import io.stave.server.service.Transaction;
+import io.stave.server.service.Transaction.Idempotency;
+import io.stave.server.service.Transaction.Outcome;
+import io.stave.server.service.Transaction.Requirement;
+import io.stave.server.service.Value;
+import io.stave.server.service.Value.Chunks;
+import java.io.ByteArrayInputStream;
+import java.io.DataInputStream;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.List;
+import java.util.Map;
+import java.util.Random;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.function.Executable;
+import org.junit.jupiter.api.io.TempDir;
+
+/** What makes replicas end equal, without a network between them. */
+class ReplicaTest {
+
+    private static final Key KEY = key(0);
+
+    @TempDir
+    private Path directory;
+
+    private static Key key(int number) {
+        return Key.of(Namespace.DEFAULT, new byte[] {(byte) number});
+    }
+
+    private Replica open(String name) {
+        return new Replica(directory.resolve(name), unused -> new CompletableFuture<>(), Runnable::run);
+    }
+
+    private static byte[] entry(long time, Transaction transaction) {
+        byte[] entry = TransactionForm.encode(transaction);
+        TransactionForm.stamp(entry, time);
+        return entry;
+    }
+
+    private static Answer apply(Replica replica, long index, long time, Command command) {
+        Answer answer = replica.apply(index, ByteBuffer.wrap(entry(time, Transaction.of(command))));
+        replica.commit();
+        return answer;
+    }
+
+    @Test
+    void versionsGoOnBehindABackupWhateverWasWrittenSince() {
+        try (Replica replica = open("replica")) {
+            apply(replica, 7, 1, new Put(KEY, new byte[1]));
+            replica.checkpoint(directory.resolve("backup"));
+            apply(replica, 1_000_000, 1, new Put(KEY, new byte[1]));
+        }
+        Path backup = directory.resolve("backup");
+        long version = 1_000_000;
+        for (int i = 0; i < 2; i++) {
+            try (LocalStore alone = LocalStore.open(backup, Durability.OS, Map.of())) {
+                for (int j = 0; j < 3; j++) {
+                    long next = alone.execute(Transaction.of(new Put(KEY, new byte[1])), Consistency.QUORUM)
+                            .join()
+                            .result()
+                            .version();
+                    assertTrue(next > version);
+                    version = next;
+                }
+                assertEquals(version, alone.get(KEY, Consistency.QUORUM).join().version());
+            }
+        }
+        assertTrue(ReplicaState.adopt(backup) >= version);
+        assertEquals(0, ReplicaState.adopt(directory.resolve("empty")));
+    }
+
+    private static Transaction random(Random random) {
+        List<Command> commands = new ArrayList<>();
+        for (int i = random.nextInt(4); i >= 0; i--) {
+            Key key = key(random.nextInt(5));
+            long expiry = random.nextInt(3) == 0 ? 1 + random.nextInt(3_000) : Value.NEVER;
+            byte[] value = Integer.toString(random.nextInt(100)).getBytes(US_ASCII);
+            Condition condition =
+                    switch (random.nextInt(5)) {
+                        case 0 -> Condition.ABSENT;
+                        case 1 -> Condition.PRESENT;
+                        case 2 -> Condition.version(1 + random.nextInt(1_000));
+                        default -> Condition.NONE;
+                    };
+            commands.add(
+                    switch (random.nextInt(9)) {
+                        case 0 -> new Delete(key, condition, random.nextBoolean());
+                        case 1 -> new Add(key, random.nextInt(10));
+                        case 2 -> new Append(key, value);
+                        case 3 -> new SetRange(key, random.nextInt(5), value);
+                        case 4 -> new Copy(key, key(random.nextInt(5)), random.nextBoolean(), random.nextBoolean());
+                        case 5 -> new SetExpiry(key, expiry, SetExpiry.When.ALWAYS);
+                        case 6 -> new Get(key);
+                        default -> new Put(key, value, null, expiry, condition, random.nextBoolean());
+                    });
+        }
+        List<Requirement> requirements =
+                random.nextInt(5) == 0 ? List.of(new Requirement(key(1), Condition.PRESENT)) : List.of();
+        Idempotency idempotency = random.nextInt(4) == 0
+                ? new Idempotency(Namespace.DEFAULT, new byte[] {(byte) random.nextInt(50)}, new byte[32])
+                : null;
+        return new Transaction(commands, requirements, random.nextBoolean(), idempotency);
+    }
+
+    /** One replica takes each entry by itself, the other as many as it likes, and is opened again now and then. */
+    @Test
+    void replicasEndEqualHoweverTheirBatchesAreCut() {
+        Random random = new Random(7);
+        Replica one = open("one");
+        Replica other = open("other");
+        for (long index = 1; index <= 3_000; index++) {
+            // The clock of a new leader may be behind.
+            byte[] entry = entry(index + random.nextInt(20) - 10, random(random));
+            Answer answer = one.apply(index, ByteBuffer.wrap(entry));
+            one.commit();
+            assertArrayEquals(
+                    answer.encode(), other.apply(index, ByteBuffer.wrap(entry)).encode(), "entry " + index);
+            if (random.nextInt(20) == 0) {
+                other.commit();
+                if (random.nextInt(20) == 0) {
+                    other.close();
+                    other = open("other");
+                    assertEquals(index, other.applied());
+                }
+            }
+        }
+        other.commit();
+        assertEquals(one.digest(), other.digest());
+        one.close();
+        other.close();
+    }
+
+    @Test
+    void versionsAreTheIndicesOfTheLog() {
+        try (Replica replica = open("one")) {
+            assertEquals(
+                    41,
+                    apply(replica, 41, 1, new Put(KEY, new byte[1]))
+                            .get()
+                            .result()
+                            .version());
+            assertEquals(41, replica.get(KEY).version());
+            assertEquals(
+                    Status.NOT_DONE,
+                    apply(replica, 42, 1, new Delete(KEY, Condition.version(42), false))
+                            .get()
+                            .result()
+                            .status());
+            replica.skipTo(50);
+            replica.skipTo(49);
+            assertEquals(50, replica.applied());
+        }
+    }
+
+    private static long put(Replica replica, long index) {
+        return apply(replica, index, 1, new Put(KEY, new byte[1]))
+                .get()
+                .result()
+                .version();
+    }
+
+    /** Where the log goes on without nodes that may have had more of it. */
+    @Test
+    void versionsAreRaisedAboveAllThatWereGiven() {
+        long most = 1L << 40;
+        try (Replica replica = open("one")) {
+            assertEquals(41, put(replica, 41));
+            apply(replica, 42, 1, new RaiseVersions(1));
+            assertEquals(most + 43, put(replica, 43));
+        }
+        try (Replica replica = open("one")) {
+            assertEquals(most + 44, put(replica, 44));
+            Answer again = apply(replica, 45, 1, new RaiseVersions(1));
+            assertEquals(Status.NOT_DONE, again.get().result().status());
+            apply(replica, 46, 1, new RaiseVersions(3));
+            assertEquals(3 * most + 47, put(replica, 47));
+            replica.checkpoint(directory.resolve("backup"));
+            apply(replica, 48, 1, new Command.Divide(2, new Slots(0, Slots.of(KEY) + 1), List.of("a")));
+            assertEquals(3 * most + 48, replica.offspring().get(0).version(), "another log begins behind it");
+            replica.checkpoint(directory.resolve("child"));
+            ReplicaState.inherit(directory.resolve("child"), replica.offspring().get(0));
+        }
+        try (Replica child = open("child")) {
+            assertEquals(3 * most + 49, put(child, child.applied() + 1));
+        }
+        long adopted = ReplicaState.adopt(directory.resolve("backup"));
+        assertTrue(adopted >= 4 * most + 47);
+        try (Replica other = open("backup")) {
+            assertEquals(adopted + 1, put(other, adopted + 1));
+        }
+    }
+
+    @Test
+    void readsOfOneTransactionSeeOneState() throws Exception {
+        List<Command> adds = IntStream.range(0, 250)
+                .<Command>mapToObj(number -> new Add(key(number), 1))
+                .toList();
+        byte[] entry = entry(1, new Transaction(adds, List.of(), false, null));
+        Transaction reads = new Transaction(List.of(new Get(key(0)), new Get(key(249))), List.of(), false, null);
+        try (Replica replica = open("one")) {
+            replica.apply(1, ByteBuffer.wrap(entry));
+            replica.commit();
+            CompletableFuture<Void> writes = CompletableFuture.runAsync(() -> {
+                for (int index = 2; index <= 500; index++) {
+                    replica.apply(index, ByteBuffer.wrap(entry));
+                    replica.commit();
+                }
+            });
+            while (!writes.isDone()) {
+                List<Result> results = replica.get(reads, 0).results();
+                assertArrayEquals(
+                        results.get(0).value().bytes(), results.get(1).value().bytes());
+            }
+            writes.join();
+        }
+    }
+
+    @Test
+    void quotasAreJudgedBeforeTheLogAndCountedBehindIt() {
+        for (int i = 0; i < 2; i++) {
+            try (Replica replica = new Replica(
+                    directory.resolve("one"),
+                    unused -> new CompletableFuture<>(),
+                    Runnable::run,
+                    StoreListener.NONE,
+                    Map.of(Namespace.DEFAULT, 100L))) {
+                if (i == 0) {
+                    assertNull(replica.refusal(more(1)));
+                    apply(replica, 1, 1, new Put(KEY, new byte[60]));
+                    apply(replica, 2, 1, new Put(KEY, new byte[80], null, 5, Condition.NONE, false));
+                }
+                assertEquals(Reason.QUOTA_EXCEEDED, replica.refusal(more(1)).reason());
+                assertNull(replica.refusal(Transaction.of(new Put(KEY, new byte[90]))));
+                assertNull(replica.refusal(Transaction.of(new Delete(KEY))));
+            }
+        }
+    }
+
+    private static Transaction more(int number) {
+        return Transaction.of(new Put(key(number), new byte[30]));
+    }
+
+    @Test
+    void longValuesAreJudgedAsTheyArrive() {
+        long limit = 3L * Value.CHUNK_LENGTH;
+        try (Replica replica = new Replica(
+                directory.resolve("one"),
+                unused -> new CompletableFuture<>(),
+                Runnable::run,
+                StoreListener.NONE,
+                Map.of(Namespace.DEFAULT, limit))) {
+            assertNull(replica.refusal(chunk(1, 0)));
+            assertNull(replica.refusal(chunk(2, 0)));
+            assertNull(replica.refusal(chunk(2, 1)));
+            assertEquals(Reason.QUOTA_EXCEEDED, replica.refusal(chunk(1, 1)).reason());
+            assertNull(replica.refusal(Transaction.of(new Command.DropChunks(KEY, 2))));
+            assertNull(replica.refusal(chunk(1, 1)), "the other is given up");
+            Chunks both = new Chunks(1, 2L * Value.CHUNK_LENGTH);
+            assertNull(replica.refusal(
+                    Transaction.of(new Put(KEY, new byte[0], both, null, Value.NEVER, Condition.NONE, false))));
+            assertNull(replica.refusal(chunk(3, 0)), "it has arrived");
+            assertNull(replica.refusal(chunk(3, 1)));
+        }
+    }
+
+    private static Transaction chunk(long id, int number) {
+        return Transaction.of(new Command.AddChunk(KEY, id, number, new byte[Value.CHUNK_LENGTH]));
+    }
+
+    private Replica withQuota(long bytes) {
+        return new Replica(
+                directory.resolve("one"),
+                unused -> new CompletableFuture<>(),
+                Runnable::run,
+                StoreListener.NONE,
+                Map.of(Namespace.DEFAULT, bytes));
+    }
+
+    @Test
+    void whatTheLogHasIsAppliedWhateverTheQuotas() {
+        try (Replica replica = withQuota(100)) {
+            apply(replica, 1, 1, new Put(KEY, new byte[90], null, 5, Condition.NONE, false));
+            assertTrue(apply(replica, 2, 1, more(1).commands().get(0))
+                    .get()
+                    .result()
+                    .done());
+            apply(replica, 3, 9, new Get(KEY));
+            assertEquals(Reason.QUOTA_EXCEEDED, replica.refusal(more(2)).reason());
+            replica.recount();
+            assertNull(replica.refusal(more(2)), "the first has expired");
+        }
+    }
+
+    @Test
+    void aShardThatWasDividedHasLessOfAQuota() {
+        try (Replica replica = withQuota(100)) {
+            Transaction put = Transaction.of(new Put(KEY, new byte[70]));
+            int half = Slots.COUNT / 2;
+            apply(
+                    replica,
+                    1,
+                    1,
+                    new Divide(
+                            2, Slots.of(KEY) < half ? new Slots(half, Slots.COUNT) : new Slots(0, half), List.of("a")));
+            replica.recount();
+            assertEquals(Reason.QUOTA_EXCEEDED, replica.refusal(put).reason());
+        }
+    }
+
+    @Test
+    void aRefusalIsAnAnswerAndDamageIsNone() {
+        try (Replica replica = open("one")) {
+            Idempotency first = new Idempotency(Namespace.DEFAULT, new byte[1], new byte[32]);
+            byte[] digest = new byte[32];
+            digest[0] = 1;
+            Idempotency second = new Idempotency(Namespace.DEFAULT, new byte[1], digest);
+            List<Command> puts = List.of(new Put(KEY, new byte[1]));
+            replica.apply(1, ByteBuffer.wrap(entry(1, new Transaction(puts, List.of(), false, first))));
+            Answer answer =
+                    replica.apply(2, ByteBuffer.wrap(entry(1, new Transaction(puts, List.of(), false, second))));
+            assertEquals(Reason.IDEMPOTENCY_KEY_REUSED, answer.refusal().reason());
+            assertThrows(ServiceException.class, () -> replica.apply(3, ByteBuffer.wrap(new byte[] {99})));
+        }
+    }
+
+    /** The others can read it, and would go on with another value than this one. */
+    @Test
+    void aReplicaStopsAtAValueThatItCannotRead() {
+        try (Replica replica = open("one")) {
+            apply(replica, 1, 1, new Put(KEY, new byte[1]));
+        }
+        try (Stave store = Stave.open(directory.resolve("one"))) {
+            long unused = store.put(KEY.stored(), new byte[] {99});
+        }
+        try (Replica replica = open("one")) {
+            assertThrows(ServiceException.class, () -> apply(replica, 2, 1, new Append(KEY, new byte[1])));
+        }
+    }
+
+    /** Replicas commit at other entries, and until then the clock of their store stands still. */
+    @Test
+    void aLockThatHasExpiredIsFreeHoweverBatchesAreCut() {
+        for (boolean together : new boolean[] {false, true}) {
+            try (Replica replica = open("together " + together)) {
+                Put lock = new Put(KEY, new byte[1], null, 5, Condition.NONE, false);
+                Answer unused = replica.apply(1, ByteBuffer.wrap(entry(1, Transaction.of(lock))));
+                if (!together) {
+                    replica.commit();
+                }
+                PutNew next = new PutNew(List.of(new Put(KEY, new byte[2])));
+                assertTrue(apply(replica, 2, 5, next).get().result().done());
+            }
+        }
+    }
+
+    /** Else a key would have a value that nobody can read, or lose the one that it has. */
+    @Test
+    void piecesAreThereAsLongAsAKeyNamesThemOrMay() {
+        Put naming = new Put(KEY, new byte[0], new Chunks(5, 4), null, Value.NEVER, Condition.NONE, false);
+        try (Replica replica = open("one")) {
+            apply(replica, 1, 1, new AddChunk(KEY, 5, 0, new byte[4]));
+            apply(replica, 2, 1, naming);
+            assertEquals(Status.NOT_DONE, status(replica, 3, new DropChunks(KEY, 5)));
+            apply(replica, 4, 1, new Delete(KEY));
+            assertEquals(Status.DONE, status(replica, 5, new DropChunks(KEY, 5)));
+            assertEquals(Status.NOT_DONE, status(replica, 6, new AddChunk(KEY, 5, 1, new byte[4])));
+            assertEquals(
+                    Reason.UNAVAILABLE, apply(replica, 7, 1, naming).refusal().reason());
+        }
+    }
+
+    private static Status status(Replica replica, long index, Command command) {
+        return apply(replica, index, 1, command).get().result().status();
+    }
+
+    /** If the store could not take it, no replica would ever come past it. */
+    @Test
+    void whatDoesNotFitIntoABatchIsRefused() {
+        try (Replica replica = open("one")) {
+            String type = "t".repeat(255);
+            apply(replica, 1, 1, new Put(KEY, new byte[1], type, Value.NEVER, Condition.NONE, false));
+            List<Command> changes = Collections.nCopies(250_000, new SetExpiry(KEY, 9, SetExpiry.When.ALWAYS));
+            Answer answer =
+                    replica.apply(2, ByteBuffer.wrap(entry(2, new Transaction(changes, List.of(), false, null))));
+            replica.commit();
+            assertEquals(Reason.VALUE_TOO_LONG, answer.refusal().reason());
+            assertEquals(2, replica.applied());
+            assertEquals(Value.NEVER, replica.get(KEY).expiry(), "nothing of it was done");
+        }
+    }
+
+    @Test
+    void deletesOfTheLongestKeysFitIntoEntriesOfTheLog() {
+        List<Integer> entries = new ArrayList<>();
+        Log log = deletes -> {
+            entries.add(TransactionForm.encode(deletes).length);
+            return CompletableFuture.completedFuture(new Outcome(true, -1, List.of()));
+        };
+        try (Replica replica = new Replica(directory.resolve("one"), log, Runnable::run)) {
+            for (int i = 1; i <= 100; i++) {
+                byte[] key = new byte[Key.MAX_LENGTH];
+                key[0] = (byte) i;
+                apply(replica, i, 1, new Put(Key.of(Namespace.DEFAULT, key), new byte[0]));
+            }
+            long unused = replica.clear(Slots.ALL, Namespace.DEFAULT);
+        }
+        assertTrue(entries.stream().allMatch(length -> length <= 4 << 20), entries.toString());
+    }
+
+    /** If workers waited for each other, all of them could. */
+    @Test
+    void aWorkerReadsAPieceByItself() {
+        Executor busy = task -> {
+            throw new AssertionError("all workers wait");
+        };
+        try (Replica replica = new Replica(directory.resolve("one"), unused -> new CompletableFuture<>(), busy)) {
+            apply(replica, 1, 1, new AddChunk(KEY, 5, 0, new byte[] {1, 2, 3, 4}));
+            Value value = Value.of(new Chunks(5, 4), null, 1, Value.NEVER, 1);
+            assertArrayEquals(new byte[] {2, 3}, new Question.Piece(value, 1, 2).ask(replica));
+        }
+    }
+
+    @Test
+    void answersPassBetweenNodes() throws IOException {
+        try (Replica replica = open("one")) {
+            apply(replica, 1, 1, new Put(KEY, "v".getBytes(US_ASCII), "text/plain", 99, Condition.NONE, false));
+            Answer answer = apply(replica, 2, 1, new Delete(KEY, Condition.NONE, true));
+            byte[] encoded = answer.encode();
+            Result result = Answer.decode(new DataInputStream(new ByteArrayInputStream(encoded)))
+                    .get()
+                    .result();
+            assertEquals(2, result.version());
+            assertEquals(1, result.value().version());
+            assertEquals("text/plain", result.value().contentType());
+            Answer refusal = Answer.refused(new ServiceException(Reason.BUSY, "why"));
+            ServiceException refused = Answer.decode(new DataInputStream(new ByteArrayInputStream(refusal.encode())))
+                    .refusal();
+            assertEquals(Reason.BUSY, refused.reason());
+            assertEquals("why", refused.getMessage());
+        }
+    }
+
+    private static void assertMoved(Executable read) {
+        assertEquals(Reason.MOVED, assertThrows(ServiceException.class, read).reason());
+    }
+
+    /** Or a write would be lost that was acknowledged here, and a read would show what was there before. */
+    @Test
+    void keysThatHaveMovedAreLeftToTheNextShardWhichGetsThemAll() {
+        Key stays = IntStream.range(1, 100)
+                .mapToObj(ReplicaTest::key)
+                .filter(key -> Slots.of(key) > Slots.of(KEY))
+                .findFirst()
+                .orElseThrow();
+        Path child = directory.resolve("child");
+        try (Replica replica = open("one")) {
+            apply(replica, 1, 1, new Put(KEY, new byte[1]));
+            apply(replica, 2, 1, new AddChunk(KEY, 5, 0, new byte[4]));
+            apply(replica, 3, 1, new AddChunk(stays, 6, 0, new byte[4]));
+            Command divide = new Divide(2, new Slots(0, Slots.of(KEY) + 1), List.of("a"));
+            apply(replica, 4, 1, divide);
+            assertEquals(
+                    Reason.MOVED,
+                    apply(replica, 5, 1, new Put(KEY, new byte[2])).refusal().reason());
+            assertMoved(() -> replica.get(KEY));
+            assertMoved(() -> replica.get(Transaction.of(new Get(KEY)), 0));
+            assertMoved(() -> replica.count(Slots.ALL, Namespace.DEFAULT));
+            assertMoved(() -> replica.clear(Slots.ALL, Namespace.DEFAULT));
+            Slots own = replica.slots();
+            assertEquals(
+                    List.of(),
+                    replica.list(own, Namespace.DEFAULT, new byte[0], null, 9, false)
+                            .items());
+            assertEquals(0, replica.count(own, Namespace.DEFAULT));
+            assertEquals(List.of(), replica.namespaces(own));
+
+            replica.deleteForeign(() -> {});
+            replica.checkpoint(child);
+            ReplicaState.inherit(child, replica.offspring().get(0));
+            assertEquals(Status.DONE, status(replica, 6, divide), "whoever asks again goes on");
+            assertEquals(Status.NOT_DONE, status(replica, 7, new Divide(3, Slots.ALL, List.of("a"))));
+            apply(replica, 8, 1, new Delete(Offspring.key(2)));
+            replica.deleteForeign(() -> {});
+            assertEquals(4, replica.piece(chunk(6), 0, 4).length, "it is being uploaded");
+            assertThrows(ServiceException.class, () -> replica.piece(chunk(5), 0, 4));
+        }
+        try (Replica next = open("child")) {
+            assertEquals(1, next.get(KEY).length());
+            assertEquals(4, next.piece(chunk(5), 0, 4).length);
+        }
+    }
+
+    @Test
+    void longKeysThatHaveMovedAreDeletedFewAtATime() {
+        try (Replica replica = open("one")) {
+            for (int i = 1; i <= 100; i++) {
+                byte[] key = new byte[Key.MAX_LENGTH];
+                key[0] = (byte) i;
+                apply(replica, i, 1, new Put(Key.of(Namespace.DEFAULT, key), new byte[0]));
+            }
+            apply(replica, 101, 1, new Divide(2, new Slots(0, Slots.COUNT - 1), List.of("a")));
+            apply(replica, 102, 1, new Delete(Offspring.key(2)));
+            AtomicInteger batches = new AtomicInteger();
+            replica.deleteForeign(batches::incrementAndGet);
+            assertEquals(3, batches.get(), "of 3 MiB each");
+        }
+    }
+
+    private static Value chunk(long id) {
+        return Value.of(new Chunks(id, 4), null, 1, Value.NEVER, 1);
+    }
+}

@@ -1,0 +1,126 @@
+package io.stave.server.replica.feed;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assumptions.assumeFalse;
+
+import io.stave.server.service.ChangedKeys;
+import io.stave.server.service.ChangedKeys.Query;
+import io.stave.server.service.Key;
+import io.stave.server.service.Namespace;
+import io.stave.server.service.Slots;
+import io.stave.server.service.Value;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
+import java.util.concurrent.Executor;
+import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.locks.LockSupport;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+
+/** How requests wait for a source that is behind. */
+@Timeout(60)
+class WatchersTest {
+
+    private static final Position START = Position.of(1, 5);
+    private static final Position TOLD = Position.of(1, 9);
+
+    /** Has nothing new when it is read for the first time. */
+    private static class LateSource implements Watchers.Source {
+        private final AtomicInteger reads = new AtomicInteger();
+
+        @Override
+        public CompletableFuture<Long> catchUp() {
+            return CompletableFuture.completedFuture(0L);
+        }
+
+        @Override
+        public CompletableFuture<Position> follow() {
+            return CompletableFuture.completedFuture(TOLD);
+        }
+
+        @Override
+        public CompletableFuture<Changed> read(Position after, byte[] prefix, int limit) {
+            boolean isFirst = reads.getAndIncrement() == 0;
+            return CompletableFuture.completedFuture(new Changed(List.of(), isFirst ? after : TOLD, !isFirst));
+        }
+    }
+
+    private static CompletableFuture<ChangedKeys> ask(Executor workers) {
+        Watchers watchers = new Watchers(new LateSource(), workers);
+        watchers.begin(TOLD);
+        return watchers.ask(new Query(Namespace.DEFAULT, new byte[0], START.encode(), 1, TimeUnit.HOURS.toMillis(1)));
+    }
+
+    /** With up to two processors the JDK's default executor starts a thread for each step. */
+    @Test
+    void theWorkersAskAgain() throws Exception {
+        CompletableFuture<Runnable> step = new CompletableFuture<>();
+        CompletableFuture<ChangedKeys> answer = ask(step::complete);
+        Object unused = CompletableFuture.anyOf(step, answer).get();
+        assertFalse(answer.isDone(), "another thread has asked");
+        step.get().run();
+        assertEquals(TOLD.encode(), answer.get().cursor());
+    }
+
+    /** Catches up when the test says so. */
+    private static final class ManualSource extends LateSource {
+        final List<CompletableFuture<Long>> rounds = new ArrayList<>();
+
+        @Override
+        public CompletableFuture<Long> catchUp() {
+            rounds.add(new CompletableFuture<>());
+            return rounds.get(rounds.size() - 1);
+        }
+    }
+
+    private static Query poll(long waitMillis) {
+        return new Query(Namespace.DEFAULT, new byte[0], TOLD.encode(), 10, waitMillis);
+    }
+
+    @Test
+    void requestsShareACatchUpThatStartsAfterThem() {
+        ManualSource source = new ManualSource();
+        Watchers watchers = new Watchers(source, Runnable::run);
+        watchers.begin(TOLD);
+        CompletableFuture<ChangedKeys> first = watchers.ask(poll(0));
+        List<CompletableFuture<ChangedKeys>> later = List.of(watchers.ask(poll(0)), watchers.ask(poll(0)));
+        source.rounds.get(0).complete(0L);
+        assertEquals(List.of(), first.join().changes());
+
+        KeyChange change = new KeyChange(Key.of(Namespace.DEFAULT, new byte[] {1}), 10, 10, false, Value.NEVER);
+        watchers.tell(Slots.ALL, 9, List.of(change), 10, 10);
+        source.rounds.get(1).complete(0L);
+        later.forEach(page -> assertEquals(1, page.join().changes().size()));
+        assertEquals(2, source.rounds.size());
+    }
+
+    @Test
+    void waitThatTimesOutReportsTheLagAtItsEnd() {
+        ManualSource source = new ManualSource();
+        Watchers watchers = new Watchers(source, Runnable::run);
+        watchers.begin(TOLD);
+        CompletableFuture<ChangedKeys> page = watchers.ask(poll(500));
+        source.rounds.get(0).complete(0L);
+        assumeFalse(page.isDone(), "the wait was over before the request was parked");
+        while (source.rounds.size() < 2 && !page.isDone()) {
+            LockSupport.parkNanos(10_000_000);
+            watchers.endLate();
+        }
+        source.rounds.get(1).complete(450L);
+        assertEquals(450, page.join().lagMillis());
+    }
+
+    @Test
+    void nobodyWaitsForWorkersThatHaveStopped() {
+        CompletableFuture<ChangedKeys> answer = ask(step -> {
+            throw new RejectedExecutionException();
+        });
+        assertThrows(CompletionException.class, answer::join);
+    }
+}

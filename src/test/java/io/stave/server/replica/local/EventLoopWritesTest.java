@@ -1,0 +1,229 @@
+package io.stave.server.replica.local;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertNotNull;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.stave.Durability;
+import io.stave.Options;
+import io.stave.Stave;
+import io.stave.StoreFailedException;
+import io.stave.server.service.Command;
+import io.stave.server.service.Key;
+import io.stave.server.service.KeyValueService.Consistency;
+import io.stave.server.service.Namespace;
+import io.stave.server.service.ServiceException;
+import io.stave.server.service.ServiceException.Reason;
+import io.stave.server.service.Transaction;
+import io.stave.server.service.Transaction.Outcome;
+import java.io.IOException;
+import java.lang.reflect.InvocationTargetException;
+import java.lang.reflect.Proxy;
+import java.nio.file.Path;
+import java.time.InstantSource;
+import java.util.List;
+import java.util.Map;
+import java.util.Queue;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.Executor;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.locks.LockSupport;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Writes that an event loop carries out in the place of the writing thread. The test is that loop. */
+@Timeout(value = 120, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
+class EventLoopWritesTest {
+
+    private static final Key KEY = Key.of(Namespace.DEFAULT, "key".getBytes(UTF_8));
+
+    @TempDir
+    private Path directory;
+
+    private final Queue<Runnable> tasks = new ConcurrentLinkedQueue<>();
+
+    private LocalStore open(Durability durability, Executor loop) {
+        return LocalStore.open(directory.resolve("store"), durability, Map.of(), () -> loop);
+    }
+
+    private static CompletableFuture<Outcome> add(LocalStore store) {
+        return store.execute(Transaction.of(new Command.Add(KEY, 1)), Consistency.QUORUM);
+    }
+
+    private static String count(LocalStore store) {
+        var value = store.get(KEY, Consistency.QUORUM).join();
+        assertNotNull(value);
+        return new String(value.bytes(), UTF_8);
+    }
+
+    /** Returns a write that waits for the loop; until the writing thread has gone to sleep, it takes them itself. */
+    private CompletableFuture<Outcome> lent(LocalStore store) {
+        while (true) {
+            CompletableFuture<Outcome> write = add(store);
+            if (!tasks.isEmpty()) {
+                return write;
+            }
+            assertTrue(write.join().applied());
+            // After a slow batch nothing but time without another one lets loops write again.
+            LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(20));
+        }
+    }
+
+    @Test
+    void oneTaskWritesAllThatHasComeBeforeIt() {
+        try (LocalStore store = open(Durability.OS, tasks::add)) {
+            CompletableFuture<Outcome> first = lent(store);
+            CompletableFuture<Outcome> second = add(store);
+            boolean wasEarly = first.isDone() || second.isDone();
+            tasks.remove().run();
+            assertFalse(wasEarly);
+            assertTrue(first.isDone() && second.isDone());
+            assertEquals(List.of(), List.copyOf(tasks));
+        }
+    }
+
+    /** A loop reads from none of its connections while it has tasks, and other loops may bring writes without end. */
+    @Test
+    void aLoopLeavesWritesThatKeepComingToTheThread() {
+        try (LocalStore store = open(Durability.OS, tasks::add)) {
+            for (int round = 0; round < 20; round++) { // At first all batches are slow, which also spares the loop.
+                AtomicBoolean more = new AtomicBoolean(true);
+                CompletableFuture<Boolean> ended = new CompletableFuture<>();
+                follow(lent(store), store, more, ended);
+                int turns = 0;
+                for (Runnable task = tasks.poll(); task != null; task = tasks.poll()) {
+                    more.set(++turns < 100);
+                    task.run();
+                }
+                more.set(false);
+                assertTrue(ended.join());
+                assertTrue(turns <= 11, turns + " turns");
+            }
+        }
+    }
+
+    /** Has a batch take a tenth of a millisecond at least, and another write arrive meanwhile. */
+    private static void follow(
+            CompletableFuture<Outcome> write, LocalStore store, AtomicBoolean more, CompletableFuture<Boolean> ended) {
+        var unused = write.whenComplete((outcome, failure) -> {
+            long until = System.nanoTime() + 100_000;
+            while (System.nanoTime() - until < 0) {
+                Thread.onSpinWait();
+            }
+            if (failure == null && more.get()) {
+                follow(add(store), store, more, ended);
+            } else {
+                ended.complete(failure == null);
+            }
+        });
+    }
+
+    @Test
+    void noLoopWaitsForAForce() {
+        AtomicInteger asked = new AtomicInteger();
+        Executor loop = task -> {
+            asked.incrementAndGet();
+            throw new RejectedExecutionException();
+        };
+        try (LocalStore store = open(Durability.SYNC, loop)) {
+            IntStream.range(0, 20).forEach(i -> assertTrue(add(store).join().applied()));
+        }
+        assertEquals(0, asked.get());
+    }
+
+    @Test
+    void theThreadWritesForALoopThatHasEnded() {
+        ExecutorService ended = Executors.newSingleThreadExecutor();
+        ended.shutdown();
+        try (LocalStore store = open(Durability.OS, ended)) {
+            IntStream.range(0, 20).forEach(i -> assertTrue(add(store).join().applied()));
+        }
+    }
+
+    @Test
+    void loopsAndTheThreadNeverWriteTogether() {
+        ExecutorService loops = Executors.newFixedThreadPool(3);
+        try (LocalStore store = open(Durability.OS, loops)) {
+            Runnable client = () -> IntStream.range(0, 2_000)
+                    .forEach(i -> assertTrue(add(store).join().applied()));
+            IntStream.range(0, 4)
+                    .mapToObj(i -> CompletableFuture.runAsync(client, task -> new Thread(task).start()))
+                    .toList()
+                    .forEach(CompletableFuture::join);
+            assertEquals("8000", count(store));
+        } finally {
+            loops.shutdown();
+        }
+    }
+
+    @Test
+    void aCloseWaitsForTheLoop() throws InterruptedException {
+        LocalStore store = open(Durability.OS, tasks::add);
+        CompletableFuture<Outcome> write = lent(store);
+        Thread closing = new Thread(store::close);
+        closing.start();
+        while (!isRefusedAsStopping(add(store))) {
+            Thread.yield();
+        }
+        tasks.remove().run();
+        closing.join();
+        assertTrue(write.join().applied());
+    }
+
+    /** If the close is late, writes are refused before it, for too many wait. */
+    private static boolean isRefusedAsStopping(CompletableFuture<Outcome> write) {
+        Throwable failure = write.handle((outcome, thrown) -> thrown).getNow(null);
+        return failure instanceof ServiceException refusal && refusal.reason() == Reason.UNAVAILABLE;
+    }
+
+    @Test
+    void aStoreThatStopsUnderALoopIsOpenedAgain() {
+        AtomicBoolean fails = new AtomicBoolean();
+        CompletableFuture<Boolean> reopened = new CompletableFuture<>();
+        try (LocalStore store = new LocalStore(
+                () -> {
+                    if (fails.getAndSet(false)) {
+                        reopened.complete(true);
+                    }
+                    return failing(
+                            Stave.open(
+                                    directory.resolve("store"),
+                                    Options.defaults().durability(Durability.OS)),
+                            fails);
+                },
+                directory.resolve("unused"),
+                InstantSource.system(),
+                Map.of(),
+                () -> tasks::add)) {
+            CompletableFuture<Outcome> write = lent(store);
+            fails.set(true);
+            tasks.remove().run();
+            assertTrue(write.isCompletedExceptionally());
+            assertTrue(reopened.join());
+        }
+    }
+
+    private static Stave failing(Stave real, AtomicBoolean fails) {
+        return (Stave) Proxy.newProxyInstance(
+                Stave.class.getClassLoader(), new Class<?>[] {Stave.class}, (proxy, method, arguments) -> {
+                    if (method.getName().equals("apply") && fails.get()) {
+                        throw new StoreFailedException(new IOException("the disk fails"));
+                    }
+                    try {
+                        return method.invoke(real, arguments);
+                    } catch (InvocationTargetException e) {
+                        throw e.getCause();
+                    }
+                });
+    }
+}

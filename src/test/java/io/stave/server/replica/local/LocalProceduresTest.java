@@ -1,0 +1,35 @@
+package io.stave.server.replica.local;
+
+import io.stave.Durability;
+import io.stave.server.service.KeyValueService;
+import io.stave.server.service.ProcedureContract;
+import java.nio.file.Path;
+import java.util.Map;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Procedures on a server on its own. */
+class LocalProceduresTest extends ProcedureContract {
+
+    @TempDir
+    private Path directory;
+
+    private LocalStore service;
+
+    @BeforeEach
+    void open() {
+        service = LocalStore.open(directory.resolve("store"), Durability.OS, Map.of());
+        service.serve(PROCEDURE);
+    }
+
+    @AfterEach
+    void close() {
+        service.close();
+    }
+
+    @Override
+    protected KeyValueService service() {
+        return service;
+    }
+}

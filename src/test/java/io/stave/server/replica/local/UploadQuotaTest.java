@@ -1,0 +1,113 @@
+package io.stave.server.replica.local;
+
+import static org.junit.jupiter.api.Assertions.assertDoesNotThrow;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.stave.Durability;
+import io.stave.server.service.Condition;
+import io.stave.server.service.Key;
+import io.stave.server.service.KeyValueService.Consistency;
+import io.stave.server.service.KeyValueService.Upload;
+import io.stave.server.service.Namespace;
+import io.stave.server.service.ServiceException;
+import io.stave.server.service.ServiceException.Reason;
+import io.stave.server.service.Value;
+import java.nio.file.Path;
+import java.util.Map;
+import java.util.concurrent.CompletionException;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** A namespace whose quota is four pieces and a little more cannot fill the disk with what it uploads. */
+class UploadQuotaTest {
+
+    private static final Namespace SMALL = Namespace.of("small");
+    private static final Key KEY = Key.of(SMALL, new byte[] {1});
+    private static final Key OTHER = Key.of(SMALL, new byte[] {2});
+
+    @TempDir
+    private Path directory;
+
+    private LocalStore service;
+
+    @BeforeEach
+    void open() {
+        long quota = 4L * Value.CHUNK_LENGTH + 1_000;
+        service = LocalStore.open(directory.resolve("store"), Durability.OS, Map.of(SMALL, quota));
+    }
+
+    @AfterEach
+    void close() {
+        service.close();
+    }
+
+    private static void add(Upload upload, int pieces) {
+        for (int i = 0; i < pieces; i++) {
+            upload.add(new byte[Value.CHUNK_LENGTH]).join();
+        }
+    }
+
+    private static void assertRefused(Upload upload) {
+        Throwable refusal =
+                assertThrows(CompletionException.class, () -> add(upload, 1)).getCause();
+        assertEquals(Reason.QUOTA_EXCEEDED, ((ServiceException) refusal).reason());
+    }
+
+    private Upload upload(Key key) {
+        return service.upload(key, Consistency.QUORUM);
+    }
+
+    @Test
+    void whatIsTooMuchIsRefusedAsItArrives() {
+        try (Upload first = upload(KEY);
+                Upload second = upload(OTHER)) {
+            add(first, 4);
+            assertRefused(first);
+            add(second, 1); // nothing of it is on the disk yet
+            assertRefused(second);
+        }
+    }
+
+    @Test
+    void whatWasGivenUpLeavesItsSpace() {
+        try (Upload broken = upload(KEY)) {
+            add(broken, 4);
+        }
+        ServiceException refusal = null;
+        do { // it is deleted by another thread
+            try (Upload again = upload(KEY)) {
+                add(again, 4);
+                assertTrue(
+                        again.commit(null, Value.NEVER, Condition.NONE).join().done());
+                refusal = null;
+            } catch (CompletionException e) {
+                refusal = (ServiceException) e.getCause();
+                assertEquals(Reason.QUOTA_EXCEEDED, refusal.reason());
+            }
+        } while (refusal != null);
+    }
+
+    @Test
+    void aValueMayTakeThePlaceOfAnother() {
+        for (int i = 0; i < 20; i++) {
+            try (Upload upload = upload(KEY)) {
+                add(upload, 4);
+                assertTrue(
+                        upload.commit(null, Value.NEVER, Condition.NONE).join().done());
+            }
+        }
+    }
+
+    @Test
+    void whatIsAnnouncedIsJudgedBeforeItIsSent() {
+        long fits = 4L * Value.CHUNK_LENGTH;
+        assertDoesNotThrow(() -> service.requireRoom(KEY, fits));
+        ServiceException refusal = assertThrows(ServiceException.class, () -> service.requireRoom(KEY, fits + 1_000));
+        assertEquals(Reason.QUOTA_EXCEEDED, refusal.reason());
+        assertDoesNotThrow(() -> service.requireRoom(Key.of(Namespace.DEFAULT, new byte[0]), 1L << 40));
+    }
+}
