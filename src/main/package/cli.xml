@@ -18,11 +18,7 @@
       <outputDirectory>/</outputDirectory>
       <excludes>
         <exclude>module-info.class</exclude>
-        <exclude>io/stave/server/backup/**</exclude>
-        <exclude>io/stave/server/cluster/**</exclude>
         <exclude>io/stave/server/**</exclude>
-        <exclude>io/stave/server/replica/**</exclude>
-        <exclude>io/stave/server/service/**</exclude>
         <exclude>META-INF/services/com.alipay.*</exclude>
         <exclude>META-INF/services/org.slf4j.*</exclude>
       </excludes>
