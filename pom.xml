@@ -6,7 +6,7 @@
 
   <groupId>io.stave</groupId>
   <artifactId>stave</artifactId>
-  <version>0.3.0</version>
+  <version>0.4.0-SNAPSHOT</version>
   <packaging>jar</packaging>
 
   <name>Stave</name>
