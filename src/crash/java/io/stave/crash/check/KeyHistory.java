@@ -1,0 +1,279 @@
+package io.stave.crash.check;
+
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * What clients did with one key of a cluster, and whether one order explains all answers: each operation takes effect
+ * once, between its start and its end. One without an answer does so at any time after its start, or never.
+ *
+ * <p>{@link KeyOrder} searches for that order. A write without an answer matters only if somebody saw its value, for
+ * every value is written once.
+ */
+public final class KeyHistory {
+
+    public enum Kind {
+        READ,
+        /** Reads what one node has, which may be old: the start is as early as the node says that it may be. */
+        OLD_READ,
+        WRITE,
+        /** Writes if the key has the expected value. */
+        REPLACE,
+        /** Writes if the key is there. */
+        CHANGE,
+        /** Finds that the key does not have the expected value. */
+        MISMATCH,
+        /** Adds 1; the answer is the sum. Keys with such operations have no writes. */
+        ADD;
+
+        boolean reads() {
+            return this == READ || this == OLD_READ;
+        }
+
+        public boolean writes() {
+            return this == WRITE || this == REPLACE || this == CHANGE || this == ADD;
+        }
+    }
+
+    /** The value of a key that is not there, and the sum before the first addition. */
+    public static final long ABSENT = 0;
+
+    /** The end of an operation without an answer. */
+    public static final long NEVER = Long.MAX_VALUE;
+
+    /** How a violation begins if it is about an acknowledged write that is gone, and if it is about an old answer. */
+    public static final String LOST = "LOST: ";
+
+    public static final String STALE = "STALE: ";
+
+    /**
+     * An operation.
+     *
+     * @param expected for {@link Kind#REPLACE} and {@link Kind#MISMATCH}
+     * @param value what was written, read or counted
+     * @param by who did it, for the reader
+     * @param last whether this is one of the reads after everything else
+     * @param doubted when the answer came that it may have taken effect or not; {@link #NEVER} if none such came. What
+     *     the next read shows then stays
+     */
+    public record Operation(
+            Kind kind, long expected, long value, long start, long end, String by, boolean last, long doubted) {
+
+        public Operation(Kind kind, long expected, long value, long start, long end, String by, boolean last) {
+            this(kind, expected, value, start, end, by, last, NEVER);
+        }
+
+        public boolean answered() {
+            return end != NEVER;
+        }
+
+        /** Whether it only takes effect while the key has a value. */
+        boolean needs(long state) {
+            return switch (kind) {
+                case READ, OLD_READ -> value == state;
+                case REPLACE -> answered() && expected == state;
+                case ADD -> answered() && value == state + 1;
+                case WRITE, CHANGE, MISMATCH -> false;
+            };
+        }
+
+        /** Whether it is an answer that a key with this value gives, and changes nothing. */
+        boolean finds(long state) {
+            return kind.reads() ? value == state : kind == Kind.MISMATCH && expected != state;
+        }
+
+        public long after(long state) {
+            return kind == Kind.ADD ? state + 1 : value;
+        }
+
+        /** The same, whatever the key had before. */
+        Operation unconditional() {
+            boolean depends = kind == Kind.REPLACE || kind == Kind.CHANGE;
+            return depends ? new Operation(Kind.WRITE, 0, value, start, end, by, last, doubted) : this;
+        }
+
+        /** The same, known to have taken effect by then. */
+        public Operation by(long time) {
+            return new Operation(kind, expected, value, start, Math.max(start, time), by, last, doubted);
+        }
+
+        /** The same, of which nobody can say since some time whether it has taken effect. */
+        public Operation doubted(long since) {
+            return new Operation(kind, expected, value, start, NEVER, by, last, since);
+        }
+
+        public String text(long origin) {
+            boolean expects = kind == Kind.REPLACE || kind == Kind.MISMATCH;
+            return by + " " + kind + (expects ? " " + expected + " by" : "") + " " + value + ", "
+                    + (start - origin) / 1_000 + " to " + (answered() ? (end - origin) / 1_000 + " us" : "?");
+        }
+    }
+
+    private final String key;
+    private final List<Operation> operations = new ArrayList<>();
+
+    /** The read behind which the history goes on. */
+    private @Nullable Operation known;
+
+    public KeyHistory(String key) {
+        this.key = key;
+    }
+
+    public String key() {
+        return key;
+    }
+
+    public synchronized void add(Operation operation) {
+        Operation left = known == null ? operation : since(known, operation);
+        if (left != null) {
+            operations.add(left);
+        }
+    }
+
+    /** Says what has become of an operation that was added when it began; null if it was refused. */
+    public synchronized void end(Operation begun, @Nullable Operation ended) {
+        // If it is forgotten already, its value was seen, and the end says nothing new.
+        boolean was = operations.remove(begun) || operations.remove(begun.unconditional());
+        if (was && ended != null) {
+            add(ended);
+        }
+    }
+
+    /** Forgets all that the last read after everything else makes needless: what comes next is judged from there on. */
+    public synchronized void settle() {
+        Operation last = operations.stream()
+                .filter(Operation::last)
+                .max(Comparator.comparingLong(Operation::start))
+                .orElseThrow();
+        Set<Long> seen = new HashSet<>();
+        seen().forEach(operation -> seen.add(operation.value));
+        List<Operation> left = new ArrayList<>();
+        if (last.value != ABSENT) {
+            left.add(new Operation(Kind.WRITE, 0, last.value, last.start, last.end, "before", false));
+        }
+        for (Operation operation : operations) {
+            boolean isSeen = !operation.answered() && operation.value != ABSENT && seen.contains(operation.value);
+            Operation rest = isSeen ? null : since(last, operation);
+            if (rest != null) {
+                left.add(rest);
+            }
+        }
+        known = last;
+        operations.clear();
+        operations.addAll(left);
+    }
+
+    /**
+     * What an operation still says where it is known what the key had at some time of a read: writes may have come
+     * after that, but what they and other reads rested on may be forgotten. Null if it says nothing.
+     */
+    private static @Nullable Operation since(Operation read, Operation operation) {
+        boolean isOver =
+                switch (operation.kind) {
+                    case READ, OLD_READ -> operation.start < read.end;
+                    case MISMATCH -> true;
+                    case ADD -> operation.answered() && operation.value <= read.value;
+                    case WRITE, REPLACE, CHANGE ->
+                        operation.answered()
+                                ? operation.end < read.start || operation.value == read.value
+                                : operation.value != ABSENT && operation.value == read.value;
+                };
+        return isOver ? null : operation.unconditional();
+    }
+
+    /** What is wrong; empty if nothing is. */
+    public synchronized List<String> violations() {
+        List<Operation> seen = seen();
+        seen.sort(Comparator.comparingLong(Operation::start));
+        List<String> stale = stale(seen);
+        return stale.isEmpty() ? new KeyOrder(key, seen).violations() : stale;
+    }
+
+    /**
+     * Leaves out writes without an answer whose value nobody was told of. They may have met the conditions of others,
+     * which say nothing then.
+     */
+    private List<Operation> seen() {
+        Map<Long, Long> times = new HashMap<>();
+        List<Operation> chosen = new ArrayList<>();
+        List<Operation> open = new ArrayList<>();
+        for (Operation operation : operations) {
+            // Deletes and additions without an answer cannot be told from each other by what they leave.
+            boolean unique = operation.kind != Kind.ADD && operation.value != ABSENT;
+            (operation.answered() || !unique ? chosen : open).add(operation);
+            if (operation.answered() && operation.kind.reads()) {
+                times.merge(operation.value, operation.end, Math::min);
+            } else if (operation.answered() && operation.kind == Kind.REPLACE) {
+                times.merge(operation.expected, operation.end, Math::min);
+            }
+        }
+        for (boolean more = true; more; ) {
+            more = false;
+            for (Operation operation : List.copyOf(open)) {
+                Long time = times.get(operation.value);
+                if (time != null) {
+                    open.remove(operation);
+                    chosen.add(operation.by(Math.min(time, settled(operation, operations))));
+                    if (operation.kind == Kind.REPLACE) {
+                        times.merge(operation.expected, time, Math::min);
+                    }
+                    more = true;
+                }
+            }
+        }
+        long first = open.stream().mapToLong(Operation::start).min().orElse(NEVER);
+        chosen.removeIf(operation -> operation.kind == Kind.MISMATCH && operation.end > first);
+        chosen.replaceAll(operation ->
+                operation.kind == Kind.CHANGE && operation.end > first ? operation.unconditional() : operation);
+        return chosen;
+    }
+
+    /** By when a write that was doubted has taken effect, if it ever does: a read has shown by then what stays. */
+    static long settled(Operation write, List<Operation> operations) {
+        return operations.stream()
+                .filter(other -> other.kind == Kind.READ && other.start > write.doubted)
+                .mapToLong(Operation::end)
+                .min()
+                .orElse(NEVER);
+    }
+
+    /** Reads that were shown what an acknowledged write had replaced before they began. */
+    private List<String> stale(List<Operation> sorted) {
+        Map<Long, Operation> writers = new HashMap<>();
+        for (Operation operation : sorted) {
+            if (operation.kind.writes() && operation.answered()) {
+                writers.put(operation.value, operation);
+            }
+        }
+        boolean deletes = sorted.stream().anyMatch(operation -> operation.kind.writes() && operation.value == ABSENT);
+        List<String> found = new ArrayList<>();
+        for (Operation read : sorted) {
+            Operation writer = read.value == ABSENT ? null : writers.get(read.value);
+            if (!read.kind.reads() || writer == null && (read.value != ABSENT || deletes)) {
+                continue;
+            }
+            for (Operation next : sorted) {
+                if (next.start > read.start) {
+                    break;
+                }
+                boolean follows = next.kind.writes()
+                        && next.end < read.start
+                        && (next.kind == Kind.ADD
+                                ? next.value > read.value
+                                : writer == null || next.start > writer.end);
+                if (follows && next.value != read.value) {
+                    found.add((read.last ? LOST : STALE) + key + ": " + read.text(next.start) + ", but before that "
+                            + next.text(next.start));
+                    break;
+                }
+            }
+        }
+        return found;
+    }
+}

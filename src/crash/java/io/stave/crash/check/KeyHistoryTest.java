@@ -1,0 +1,233 @@
+package io.stave.crash.check;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.stave.crash.check.KeyHistory.Kind;
+import io.stave.crash.check.KeyHistory.Operation;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.SplittableRandom;
+import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
+
+/** The judge of a single key: it acquits a cluster that is right, and convicts each way of being wrong. */
+class KeyHistoryTest {
+
+    private static final int HISTORIES = 100;
+    private static final int OPERATIONS = 300;
+
+    /** How a cluster may be wrong, at one operation in twenty. */
+    private enum Bug {
+        READS_WHAT_WAS_OVERWRITTEN,
+        FORGETS_AN_ANSWERED_WRITE,
+        REPLACES_THOUGH_THE_VALUE_HAS_CHANGED,
+        CHANGES_WHAT_IS_NOT_THERE,
+        REFUSES_THOUGH_THE_VALUE_IS_AS_EXPECTED,
+        CARRIES_OUT_LATER_WHAT_IT_DOUBTED,
+        ADDS_TWICE,
+        COUNTS_BACKWARDS,
+        CARRIES_OUT_WHAT_IT_REFUSED;
+
+        /** A write without an answer may explain what a condition has found. */
+        boolean isAboutConditions() {
+            return this == CHANGES_WHAT_IS_NOT_THERE || this == REFUSES_THOUGH_THE_VALUE_IS_AS_EXPECTED;
+        }
+    }
+
+    private static final List<Kind> WRITES = List.of(Kind.REPLACE, Kind.CHANGE, Kind.MISMATCH, Kind.WRITE, Kind.WRITE);
+
+    private record Planned(Kind kind, long start, long effect, long end, boolean doubted) {}
+
+    /**
+     * Operations take effect at a time of their own between start and end; one in ten has no answer, or that nobody
+     * knows.
+     */
+    private static KeyHistory run(long seed, boolean counts, @Nullable Bug bug) {
+        SplittableRandom random = new SplittableRandom(seed);
+        List<Planned> plan = new ArrayList<>();
+        for (int i = 0; i < OPERATIONS; i++) {
+            long start = random.nextInt(1, 10 * OPERATIONS);
+            long end = start + random.nextInt(2, 80);
+            boolean answered = random.nextInt(10) > 0 || bug != null && bug.isAboutConditions();
+            boolean doubted = !answered && random.nextBoolean();
+            boolean late = !answered && (!doubted || bug == Bug.CARRIES_OUT_LATER_WHAT_IT_DOUBTED);
+            long effect = random.nextLong(start, late ? end + 1_000 : end);
+            Kind other = counts ? Kind.ADD : WRITES.get(random.nextInt(WRITES.size()));
+            Kind kind = random.nextBoolean() ? Kind.READ : other;
+            plan.add(new Planned(kind, start, effect, answered || doubted ? end : -1, doubted));
+        }
+        plan.sort(Comparator.comparingLong(Planned::effect));
+        KeyHistory history = new KeyHistory("key");
+        long state = KeyHistory.ABSENT;
+        long before = KeyHistory.ABSENT;
+        long ids = 0;
+        for (Planned planned : plan) {
+            boolean strikes = bug != null && random.nextInt(20) == 0;
+            Kind kind = planned.kind;
+            if (kind == Kind.CHANGE && state == KeyHistory.ABSENT && bug != Bug.CHANGES_WHAT_IS_NOT_THERE
+                    || kind == Kind.MISMATCH && state == before) {
+                kind = Kind.READ; // which finds that there is nothing, or is no answer to a write
+            }
+            long expected = kind == Kind.MISMATCH ? before : state;
+            long value = kind.writes() ? ++ids : state;
+            if (kind == Kind.ADD) {
+                value = state + (strikes && bug == Bug.ADDS_TWICE ? 2 : strikes && bug == Bug.COUNTS_BACKWARDS ? 0 : 1);
+            } else if (kind.writes() && kind != Kind.REPLACE && random.nextInt(8) == 0) {
+                value = KeyHistory.ABSENT;
+            }
+            if (kind == Kind.READ && strikes && bug == Bug.READS_WHAT_WAS_OVERWRITTEN) {
+                value = before;
+            } else if (kind == Kind.REPLACE && strikes && bug == Bug.REPLACES_THOUGH_THE_VALUE_HAS_CHANGED) {
+                expected = before;
+            } else if (kind == Kind.MISMATCH && bug == Bug.REFUSES_THOUGH_THE_VALUE_IS_AS_EXPECTED) {
+                expected = state;
+            }
+            boolean forgotten = strikes && bug == Bug.FORGETS_AN_ANSWERED_WRITE;
+            if (kind.writes() && !forgotten) {
+                before = state;
+                state = value;
+            }
+            boolean refused = strikes && bug == Bug.CARRIES_OUT_WHAT_IT_REFUSED;
+            boolean isKnown = planned.end >= 0 && !planned.doubted;
+            if (!refused && (isKnown || kind.writes())) {
+                Operation done = new Operation(
+                        kind,
+                        expected,
+                        value,
+                        planned.start,
+                        isKnown ? planned.end : KeyHistory.NEVER,
+                        "client",
+                        false);
+                history.add(planned.doubted ? done.doubted(planned.end) : done);
+            }
+        }
+        long end = 100L * OPERATIONS;
+        history.add(new Operation(Kind.READ, 0, state, end, end + 1, "client", true));
+        return history;
+    }
+
+    @Test
+    void historiesOfACorrectClusterAreExplained() {
+        for (int seed = 0; seed < HISTORIES; seed++) {
+            assertEquals(List.of(), run(seed, seed % 2 == 0, null).violations(), "seed " + seed);
+        }
+    }
+
+    @ParameterizedTest
+    @EnumSource
+    void eachBugIsConvicted(Bug bug) {
+        boolean counts = bug == Bug.ADDS_TWICE || bug == Bug.COUNTS_BACKWARDS;
+        int convicted = 0;
+        for (int seed = 0; seed < HISTORIES; seed++) {
+            convicted += run(seed, counts, bug).violations().isEmpty() ? 0 : 1;
+        }
+        // Some strikes change nothing that a client can see.
+        assertTrue(convicted > HISTORIES / 2, convicted + " of " + HISTORIES);
+    }
+
+    @Test
+    void lostWritesAndOldAnswersAreCalledSo() {
+        KeyHistory history = new KeyHistory("key");
+        history.add(new Operation(Kind.WRITE, 0, 1, 0, 10, "a", false));
+        history.add(new Operation(Kind.WRITE, 0, 2, 20, 30, "b", false));
+        history.add(new Operation(Kind.READ, 0, 1, 40, 50, "c", true));
+        assertTrue(history.violations().get(0).startsWith(KeyHistory.LOST), history.violations()::toString);
+        history.settle();
+        assertEquals(List.of(), history.violations());
+        history.add(new Operation(Kind.WRITE, 0, 3, 70, 80, "a", false));
+        history.add(new Operation(Kind.READ, 0, 1, 90, 95, "c", false));
+        assertTrue(history.violations().get(0).startsWith(KeyHistory.STALE), history.violations()::toString);
+    }
+
+    /** Clients turn to other keys while the histories are judged, but some are still waiting for an answer then. */
+    @Test
+    void whatIsUnderWayWhileAHistoryIsSettledIsNoViolation() {
+        KeyHistory history = new KeyHistory("key");
+        Operation write = new Operation(Kind.WRITE, 0, 2, 35, KeyHistory.NEVER, "b", false);
+        Operation replace = new Operation(Kind.REPLACE, 1, 3, 36, KeyHistory.NEVER, "c", false);
+        history.add(new Operation(Kind.WRITE, 0, 1, 0, 10, "a", false));
+        history.add(write);
+        history.add(replace);
+        history.add(new Operation(Kind.READ, 0, 2, 40, 50, "d", true));
+        assertEquals(List.of(), history.violations());
+        history.settle();
+        history.end(write, new Operation(Kind.WRITE, 0, 2, 35, 60, "b", false));
+        history.end(replace, new Operation(Kind.REPLACE, 1, 3, 36, 70, "c", false));
+        history.add(new Operation(Kind.READ, 0, 1, 20, 80, "e", false));
+        history.add(new Operation(Kind.READ, 0, 2, 90, 95, "d", true));
+        assertEquals(List.of(), history.violations());
+    }
+
+    private static KeyHistory of(Operation... operations) {
+        KeyHistory history = new KeyHistory("key");
+        List.of(operations).forEach(history::add);
+        return history;
+    }
+
+    private static Operation operation(Kind kind, long value, long start, long end) {
+        return new Operation(kind, 0, value, start, end, "client", false);
+    }
+
+    @Test
+    void readsOfOneNodeAreAsOldAsItSays() {
+        Operation first = operation(Kind.WRITE, 1, 0, 10);
+        Operation second = operation(Kind.WRITE, 2, 20, 30);
+        assertEquals(
+                List.of(),
+                of(first, second, operation(Kind.OLD_READ, 1, 25, 60)).violations());
+        assertEquals(
+                1,
+                of(first, second, operation(Kind.OLD_READ, 1, 35, 60))
+                        .violations()
+                        .size());
+        assertEquals(
+                1,
+                of(first, second, operation(Kind.OLD_READ, 3, 5, 60))
+                        .violations()
+                        .size());
+    }
+
+    @Test
+    void whatAReadHasShownAfterADoubtStays() {
+        Operation write = operation(Kind.WRITE, 2, 20, KeyHistory.NEVER);
+        Operation add = operation(Kind.ADD, 0, 20, KeyHistory.NEVER);
+        for (long value : new long[] {1, 0}) {
+            Operation first = operation(value == 1 ? Kind.WRITE : Kind.READ, value, 0, 10);
+            Operation doubtful = value == 1 ? write : add;
+            Operation next = operation(Kind.READ, value, 40, 50);
+            Operation before = operation(Kind.READ, value, 52, 55);
+            Operation after = operation(Kind.READ, value + 1, 60, 70);
+            assertEquals(List.of(), of(first, doubtful, next, before, after).violations());
+            assertEquals(
+                    List.of(),
+                    of(first, doubtful.doubted(53), next, before, after).violations());
+            assertEquals(
+                    1,
+                    of(first, doubtful.doubted(30), next, before, after)
+                            .violations()
+                            .size());
+        }
+    }
+
+    @Test
+    void conditionsSayNothingWhereAWriteWithoutAnAnswerMayHaveMetThem() {
+        Operation change = operation(Kind.CHANGE, 2, 20, 30);
+        Operation mismatch = operation(Kind.MISMATCH, 0, 20, 30);
+        for (Operation conditional : List.of(change, mismatch)) {
+            assertEquals(1, of(conditional).violations().size());
+            assertEquals(
+                    List.of(),
+                    of(operation(Kind.WRITE, 1, 0, KeyHistory.NEVER), conditional)
+                            .violations());
+            assertEquals(
+                    1,
+                    of(operation(Kind.WRITE, 1, 40, KeyHistory.NEVER), conditional)
+                            .violations()
+                            .size());
+        }
+    }
+}

@@ -1,0 +1,193 @@
+package io.stave.crash.check;
+
+import io.stave.crash.check.KeyHistory.Kind;
+import io.stave.crash.check.KeyHistory.Operation;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.BitSet;
+import java.util.Comparator;
+import java.util.Deque;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Searches for an order of the operations on a key that explains all answers: those over the Redis protocol tell no
+ * versions. It is quick because every value is written once: reads come as soon as their value is there, and a value
+ * that somebody will still see cannot be overwritten yet.
+ */
+final class KeyOrder {
+
+    private static final long PATIENCE_SECONDS = 20;
+    private static final int SHOWN = 16;
+
+    /** Which operations have taken effect, and what the key has then. */
+    private record Position(BitSet done, long state) {}
+
+    private final String key;
+    private final List<Operation> sorted;
+
+    /** By when each addition without an answer has taken effect, if it ever does. */
+    private final long[] latest;
+
+    /**
+     * Prepares the search.
+     *
+     * @param sorted the operations by their start
+     */
+    KeyOrder(String key, List<Operation> sorted) {
+        this.key = key;
+        this.sorted = sorted;
+        this.latest = sorted.stream()
+                .mapToLong(operation -> operation.kind() == Kind.ADD && !operation.answered()
+                        ? KeyHistory.settled(operation, sorted)
+                        : KeyHistory.NEVER)
+                .toArray();
+    }
+
+    /** What is wrong; empty if there is such an order. */
+    List<String> violations() {
+        long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(PATIENCE_SECONDS);
+        Deque<Position> open = new ArrayDeque<>();
+        Set<Position> tried = new HashSet<>();
+        Position furthest = new Position(new BitSet(), KeyHistory.ABSENT);
+        open.push(new Position(new BitSet(), KeyHistory.ABSENT));
+        while (!open.isEmpty()) {
+            if (System.nanoTime() > deadline) {
+                return List.of(
+                        key + ": " + sorted.size() + " operations cannot be judged in " + PATIENCE_SECONDS + " s");
+            }
+            Position position = follow(open.pop());
+            if (position == null) {
+                return List.of();
+            }
+            if (!tried.add(position)) {
+                continue;
+            }
+            if (position.done.cardinality() > furthest.done.cardinality()) {
+                furthest = position;
+            }
+            next(position).forEach(open::push);
+        }
+        return List.of(explain(furthest));
+    }
+
+    /** Operations that can come next, in the order of their start. */
+    private List<Integer> possible(BitSet done) {
+        List<Integer> possible = new ArrayList<>();
+        long end = KeyHistory.NEVER;
+        for (int i = done.nextClearBit(0); i < sorted.size(); i = done.nextClearBit(i + 1)) {
+            if (sorted.get(i).start() > end) {
+                break;
+            }
+            end = Math.min(end, sorted.get(i).end());
+            possible.add(i);
+        }
+        long earliest = end;
+        possible.removeIf(i -> sorted.get(i).start() > earliest);
+        return possible;
+    }
+
+    /** Does all that has no alternative; null if everything with an answer is done. */
+    private @Nullable Position follow(Position from) {
+        BitSet done = from.done;
+        long state = from.state;
+        while (true) {
+            boolean open = false;
+            boolean more = false;
+            int sum = -1;
+            for (int i : possible(done)) {
+                Operation operation = sorted.get(i);
+                open |= operation.answered();
+                if (operation.finds(state)) {
+                    done.set(i);
+                    more = true;
+                } else if (operation.kind() == Kind.ADD && operation.needs(state)) {
+                    sum = i;
+                }
+            }
+            if (!more && sum >= 0) { // not before all have seen the sum that it changes
+                done.set(sum);
+                state++;
+                more = true;
+            }
+            if (!open) {
+                return null;
+            }
+            if (!more) {
+                return new Position(done, state);
+            }
+        }
+    }
+
+    /** The positions behind each write that can come next; the most promising last. */
+    private List<Position> next(Position position) {
+        long state = position.state;
+        int needed = 0;
+        for (int i = position.done.nextClearBit(0); i < sorted.size(); i = position.done.nextClearBit(i + 1)) {
+            needed += state != KeyHistory.ABSENT && sorted.get(i).needs(state) ? 1 : 0;
+        }
+        List<Position> next = new ArrayList<>();
+        int addition = addition(position.done);
+        for (int i : possible(position.done)) {
+            Operation operation = sorted.get(i);
+            boolean writes =
+                    switch (operation.kind()) {
+                        case WRITE -> needed == 0;
+                        case REPLACE -> operation.expected() == state && needed <= (operation.needs(state) ? 1 : 0);
+                        case CHANGE -> state != KeyHistory.ABSENT && needed == 0;
+                        case ADD -> i == addition && needed == 0;
+                        case READ, OLD_READ, MISMATCH -> false;
+                    };
+            if (writes) {
+                BitSet done = (BitSet) position.done.clone();
+                done.set(i);
+                next.add(0, new Position(done, operation.after(state)));
+            }
+        }
+        return next;
+    }
+
+    /**
+     * The addition without an answer that comes next if one does: they are alike, but for how long they may still take
+     * effect. A read has shown of some that they have not. Returns -1 if there is none.
+     */
+    private int addition(BitSet done) {
+        long now = done.isEmpty() ? 0 : sorted.get(done.length() - 1).start();
+        return possible(done).stream()
+                .filter(i -> sorted.get(i).kind() == Kind.ADD && !sorted.get(i).answered() && latest[i] >= now)
+                .min(Comparator.comparingLong(i -> latest[i]))
+                .orElse(-1);
+    }
+
+    private String explain(Position furthest) {
+        int first = furthest.done.nextClearBit(0);
+        long origin = sorted.get(first).start();
+        List<Integer> left = possible(furthest.done);
+        boolean lost = left.stream().anyMatch(i -> sorted.get(i).last());
+        StringBuilder text = new StringBuilder((lost ? KeyHistory.LOST : "") + key
+                + ": no order explains these answers. At last it had " + furthest.state + " while there were left:");
+        long end = left.stream().mapToLong(i -> sorted.get(i).end()).min().orElse(0);
+        left.stream() // Of the many old reads only the one that nothing later can come before.
+                .map(sorted::get)
+                .filter(operation -> operation.kind() != Kind.OLD_READ || operation.end() == end)
+                .forEach(operation -> text.append("\n    ").append(operation.text(origin)));
+        text.append("\n  and these found the same value:");
+        List<Operation> same = sorted.stream()
+                .filter(operation -> operation.needs(furthest.state))
+                .toList();
+        same.subList(Math.max(0, same.size() - 3), same.size())
+                .forEach(operation -> text.append("\n    ").append(operation.text(origin)));
+        text.append("\n  and around them:");
+        for (int i = Math.max(0, first - SHOWN); i < Math.min(sorted.size(), first + SHOWN); i++) {
+            if (!left.contains(i)) {
+                text.append("\n    ")
+                        .append(furthest.done.get(i) ? "done: " : "later: ")
+                        .append(sorted.get(i).text(origin));
+            }
+        }
+        return text.toString();
+    }
+}

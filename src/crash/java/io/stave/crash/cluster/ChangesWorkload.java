@@ -1,0 +1,126 @@
+package io.stave.crash.cluster;
+
+import io.stave.crash.check.KeyHistory;
+import io.stave.crash.support.ServerConnection;
+import io.stave.crash.support.ServerConnection.Answer;
+import io.stave.crash.support.ServerConnection.Request;
+import java.io.IOException;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.SplittableRandom;
+import java.util.function.BooleanSupplier;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+
+/**
+ * Puts and deletes keys of its own in one slot, and follows their changes at whichever node its client speaks to. None
+ * may be missed, and none of a key may come before an earlier one.
+ */
+final class ChangesWorkload implements ClientWorkload {
+
+    /** One call in so many does something. */
+    private static final int USED = 20;
+
+    private static final int KEYS = 5;
+
+    private static final Pattern CHANGE = Pattern.compile("\"key\":\"([^\"]*)\",\"version\":(\\d+)");
+    private static final Pattern CURSOR = Pattern.compile("\"cursor\":\"([^\"]*)\"");
+
+    /**
+     * An acknowledged write.
+     *
+     * @param least its version, or of a delete one that is lower
+     * @param by a version of the slot at which it has taken place
+     */
+    private record Written(long least, long by) {}
+
+    private final String prefix;
+    private final BooleanSupplier mayBeLost;
+
+    /** The last one of each key. */
+    private final Map<String, Written> written = new HashMap<>();
+
+    /** The version of the last change of each key that was shown. */
+    private final Map<String, Long> shown = new HashMap<>();
+
+    private String cursor = "";
+    private long latestWritten;
+    private long latestShown;
+
+    /**
+     * Creates it.
+     *
+     * @param prefix of the keys, with braces
+     * @param mayBeLost whether a cursor may be refused by now
+     */
+    ChangesWorkload(String prefix, BooleanSupplier mayBeLost) {
+        this.mayBeLost = mayBeLost;
+        this.prefix = prefix;
+    }
+
+    @Override
+    public boolean run(Connections at, SplittableRandom random) throws IOException {
+        if (random.nextInt(USED) > 0) {
+            return true;
+        }
+        return cursor.isEmpty() || random.nextInt(3) == 0
+                ? follow(at.web())
+                : write(at.web(), prefix + random.nextInt(KEYS), random.nextInt(4) == 0);
+    }
+
+    private boolean write(ServerConnection web, String key, boolean deletes) throws IOException {
+        Answer answer = web.call(Request.http(deletes ? "DELETE" : "PUT", key, deletes ? "" : "value"));
+        if (answer.status() == 200 && deletes) {
+            written.put(key, new Written(latestWritten + 1, Long.MAX_VALUE));
+        } else if (answer.status() == 200) {
+            latestWritten = answer.version();
+            written.replaceAll((other, earlier) -> earlier.by < latestWritten
+                    ? earlier
+                    : new Written(earlier.least, latestWritten)); // a delete, which was before this
+            written.put(key, new Written(latestWritten, latestWritten));
+        }
+        return !answer.isRefused();
+    }
+
+    private boolean follow(ServerConnection web) throws IOException {
+        Answer page = web.call(new Request("GET /api/v1/changes?limit=3&prefix="
+                + prefix.replace("{", "%7B").replace("}", "%7D")
+                + (cursor.isEmpty() ? "" : "&after=" + cursor) + " HTTP/1.1\r\nHost: localhost\r\n\r\n"));
+        if (page.status() == 410 && mayBeLost.getAsBoolean()) {
+            cursor = "";
+            written.clear();
+            return true;
+        } else if (page.status() == 410) {
+            throw new AssertionError("a cursor is refused that is some minutes old");
+        } else if (page.status() != 200) {
+            return true;
+        }
+        Matcher change = CHANGE.matcher(page.text());
+        while (change.find()) {
+            long version = Long.parseLong(change.group(2));
+            Long before = shown.put(change.group(1), version);
+            if (before != null && before > version) {
+                throw new AssertionError("a change of " + change.group(1) + " at version " + version
+                        + " is shown behind that at version " + before);
+            }
+            latestShown = Math.max(latestShown, version);
+        }
+        Matcher next = CURSOR.matcher(page.text());
+        if (!next.find()) {
+            throw new AssertionError("there is no cursor in " + page.text());
+        }
+        cursor = next.group(1);
+        if (page.text().contains("\"more\":false")) {
+            written.forEach(this::requireShown);
+        }
+        return true;
+    }
+
+    /** Versions of a slot are shown in their order: those before the latest one were all there. */
+    private void requireShown(String key, Written write) {
+        if (write.by <= latestShown && shown.getOrDefault(key, 0L) < write.least) {
+            throw new AssertionError(KeyHistory.LOST + "a change of " + key + " from version " + write.least
+                    + " on is not shown, though one at version " + latestShown + " is");
+        }
+    }
+}

@@ -1,0 +1,26 @@
+package io.stave.crash.cluster;
+
+import io.stave.crash.support.ServerConnection;
+import java.io.IOException;
+import java.util.SplittableRandom;
+
+/** What a client does now and then beside its other reads and writes, and judges itself. */
+interface ClientWorkload {
+
+    /** A client's connections to the node that it speaks to. */
+    record Connections(int node, ServerConnection web, ServerConnection redis) implements AutoCloseable {
+        @Override
+        public void close() throws IOException {
+            web.close();
+            redis.close();
+        }
+    }
+
+    /**
+     * Goes on with it, or does nothing this time.
+     *
+     * @return whether the node goes on taking requests
+     * @throws AssertionError if the cluster has broken a promise
+     */
+    boolean run(Connections at, SplittableRandom random) throws IOException;
+}

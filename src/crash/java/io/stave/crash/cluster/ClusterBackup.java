@@ -1,0 +1,202 @@
+package io.stave.crash.cluster;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.stave.Stave;
+import io.stave.StaveException;
+import io.stave.crash.check.KeyHistory;
+import io.stave.crash.check.KeyHistory.Kind;
+import io.stave.crash.check.KeyHistory.Operation;
+import io.stave.crash.cluster.TestCluster.Deed;
+import io.stave.crash.support.Jvm;
+import io.stave.crash.support.Scratch;
+import io.stave.server.Main;
+import io.stave.server.backup.BackupException;
+import io.stave.server.backup.Repository;
+import io.stave.server.replica.Replica;
+import io.stave.server.run.CheckpointSocket;
+import io.stave.server.service.Key;
+import io.stave.server.service.Namespace;
+import io.stave.server.service.Value;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.FutureTask;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+import java.util.function.Function;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Judges a backup that was taken while clients wrote: each key has what it had at some time meanwhile, and transactions
+ * are whole. Shards are copied at different moments, so keys that are not written together are not compared.
+ */
+final class ClusterBackup {
+
+    /** Nobody is promised that a backup is made or restored in time, so one that takes longer is left unjudged. */
+    private static final int PATIENCE_SECONDS = 20;
+
+    private static final Pattern DIRECTORY = Pattern.compile("\"directory\":\"([^\"]*)\"");
+
+    private final TestCluster cluster;
+    private final List<KeyHistory> histories;
+
+    /** Keys that were acknowledged before, and that nobody changes. */
+    private final Set<String> older;
+
+    /** A backup that begins now. */
+    ClusterBackup(TestCluster cluster, ClusterClients clients) {
+        this.cluster = cluster;
+        this.histories = clients.present();
+        this.older = new HashSet<>(clients.plain().there());
+        older.addAll(cluster.probes.witnesses());
+    }
+
+    /** Has a node make it, restores it, and adds what it has to the histories. Any fault may prevent it. */
+    void make(int which) throws IOException, InterruptedException {
+        TestNode node = cluster.node(which);
+        long start = System.nanoTime();
+        Matcher directory = DIRECTORY.matcher(cluster.ask(which, "POST", "/api/v1/checkpoint"));
+        long end = System.nanoTime();
+        if (directory.find()) {
+            Path copy = node.directory.resolve("restored");
+            synchronized (cluster) { // No power is cut while the disk is read.
+                try {
+                    var unused = Stave.restore(Path.of(directory.group(1)), copy);
+                    read(copy, start, end);
+                    cluster.did(Deed.BACKUP);
+                } catch (StaveException e) {
+                    if (which != cluster.spoilt()) { // else the checkpoint may have gone with the disk
+                        throw e;
+                    }
+                }
+            }
+        } else if (cluster.deeds().containsKey(Deed.DIVIDE)) { // Several shards have no checkpoint.
+            ofShards(node);
+        }
+    }
+
+    private void ofShards(TestNode node) throws IOException, InterruptedException {
+        Path place = Files.createTempDirectory(node.directory, "backup");
+        Path target = place.resolve("target");
+        long start = System.nanoTime();
+        if (!isMade(node, target)) {
+            return; // The nodes may still write there, so it stays as long as the cluster.
+        }
+        long end = System.nanoTime();
+        Path data = place.resolve("restored");
+        List<String> arguments = List.of("backup", "restore", target.toString(), "--data", data.toString());
+        try (Jvm restore = Jvm.start(Main.class, List.of(), arguments)) {
+            long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(PATIENCE_SECONDS);
+            while (restore.isAlive()) {
+                if (System.nanoTime() > deadline) {
+                    return;
+                }
+                TimeUnit.MILLISECONDS.sleep(50);
+            }
+            if (restore.join() == 0) {
+                read(data.resolve("store"), start, end);
+                cluster.did(Deed.BACKUP_OF_SHARDS);
+            } else if (!mayBeDamaged()) {
+                throw new AssertionError("the backup in " + target + " cannot be restored:\n" + restore.output());
+            }
+        }
+        try {
+            Scratch.deleteAll(place);
+        } catch (IOException | UncheckedIOException e) {
+            // A node has just tidied up there; the rest goes with the cluster.
+        }
+    }
+
+    private boolean mayBeDamaged() {
+        int spoilt = cluster.spoilt();
+        return spoilt != TestCluster.NOBODY && cluster.node(spoilt).hadBadDisk;
+    }
+
+    /** Asks as {@code stave backup create} does, but never reads the node's disk, whose power may be cut meanwhile. */
+    private static boolean isMade(TestNode node, Path target) throws InterruptedException {
+        FutureTask<Boolean> backup = new FutureTask<>(() -> {
+            try (Repository repository = Repository.open(target.toString(), true)) {
+                if (!CheckpointSocket.isSpread(node.data())) {
+                    return false;
+                }
+                var unused = CheckpointSocket.back(node.data(), repository, Duration.ZERO, (done, total) -> {});
+                return true;
+            } catch (BackupException e) {
+                return false; // Any fault may prevent it.
+            }
+        });
+        new Thread(backup, "backup").start();
+        try {
+            return backup.get(PATIENCE_SECONDS, TimeUnit.SECONDS);
+        } catch (TimeoutException e) {
+            backup.cancel(true);
+            return false;
+        } catch (ExecutionException e) {
+            throw new AssertionError("a backup has neither succeeded nor been refused", e);
+        }
+    }
+
+    /** Adds what a restored store has to the histories, and deletes the store. */
+    private void read(Path store, long start, long end) throws IOException {
+        try (Replica data = new Replica(store, transaction -> new CompletableFuture<>(), Runnable::run)) {
+            Function<String, @Nullable Value> backup = key -> data.get(Key.of(Namespace.DEFAULT, key.getBytes(UTF_8)));
+            addTo(histories, backup, start, end);
+            if (!mayBeDamaged()) {
+                requireAll(older, backup);
+            }
+        } finally {
+            Scratch.deleteAll(store);
+        }
+    }
+
+    static void requireAll(Set<String> keys, Function<String, @Nullable Value> backup) {
+        List<String> missing =
+                keys.stream().filter(key -> backup.apply(key) == null).sorted().toList();
+        if (!missing.isEmpty()) {
+            throw new AssertionError("a backup lacks what was acknowledged before it began: " + missing);
+        }
+    }
+
+    /** Adds what a backup has to the histories, as reads that happened between a start and an end. */
+    static void addTo(List<KeyHistory> histories, Function<String, @Nullable Value> backup, long start, long end) {
+        for (KeyHistory history : histories) {
+            String key = history.key();
+            List<String> halves = KeyReader.halves(key);
+            Long value = halves.isEmpty() ? number(backup.apply(key), key.contains("count")) : pair(halves, backup);
+            if (value != null) {
+                history.add(new Operation(Kind.READ, 0, value, start, end, "backup", false));
+            }
+        }
+    }
+
+    private static Long pair(List<String> halves, Function<String, @Nullable Value> backup) {
+        Long one = number(backup.apply(halves.get(0)), true);
+        Long other = number(backup.apply(halves.get(1)), true);
+        if (one == null || !one.equals(other)) {
+            throw new AssertionError("the backup has half of a transaction: " + one + " and " + other);
+        }
+        return one;
+    }
+
+    /** Null if the value is a long one, which is left out. */
+    private static @Nullable Long number(@Nullable Value value, boolean counts) {
+        if (value == null) {
+            return KeyHistory.ABSENT;
+        }
+        return value.isLong()
+                ? null
+                : counts
+                        ? (Long) Long.parseLong(new String(value.bytes(), UTF_8))
+                        : ClusterClients.value(value.bytes());
+    }
+}

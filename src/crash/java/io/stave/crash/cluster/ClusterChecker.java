@@ -1,0 +1,65 @@
+package io.stave.crash.cluster;
+
+import io.stave.crash.check.KeyHistory;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.List;
+
+/** Reads what clients have written, at each node, and collects what contradicts what they were answered. */
+final class ClusterChecker {
+
+    private static final int SHOWN = 20;
+
+    private final ClusterClients clients;
+    private final List<String> violations = new ArrayList<>();
+    private long longestSilence;
+
+    ClusterChecker(ClusterClients clients) {
+        this.clients = clients;
+    }
+
+    void judge(Collection<Integer> nodes, List<KeyHistory> histories) throws InterruptedException {
+        for (int node : nodes) {
+            long start = System.nanoTime();
+            clients.readAll(node, histories);
+            longestSilence = Math.max(longestSilence, System.nanoTime() - start);
+        }
+        histories.forEach(history -> violations.addAll(history.violations()));
+        if (isContent()) {
+            histories.forEach(KeyHistory::settle);
+        }
+    }
+
+    /** Whether nothing was wrong so far. */
+    boolean isContent() {
+        return violations.isEmpty() && clients.complaints().isEmpty();
+    }
+
+    /** Says what was wrong, and how much was tried. */
+    String report() {
+        clients.complaints().forEach((what, times) -> violations.add(what + ", " + times + " times"));
+        StringBuilder text = new StringBuilder();
+        violations.stream().limit(SHOWN).forEach(one -> text.append(one).append('\n'));
+        long lost = count(KeyHistory.LOST);
+        long stale = count(KeyHistory.STALE);
+        return text.append(clients.writes)
+                .append(" writes acknowledged, ")
+                .append(clients.unanswered)
+                .append(" without an answer, ")
+                .append(clients.reads)
+                .append(" reads; ")
+                .append(lost)
+                .append(" lost, ")
+                .append(stale)
+                .append(" stale, ")
+                .append(violations.size() - lost - stale)
+                .append(" otherwise wrong; at most ")
+                .append(longestSilence / 1_000_000)
+                .append(" ms until a healed node has read all keys")
+                .toString();
+    }
+
+    private long count(String kind) {
+        return violations.stream().filter(what -> what.startsWith(kind)).count();
+    }
+}

@@ -1,0 +1,140 @@
+package io.stave.crash.cluster;
+
+import io.stave.crash.check.KeyHistory;
+import io.stave.crash.cluster.ClientWorkload.Connections;
+import io.stave.crash.support.ServerConnection;
+import java.io.IOException;
+import java.util.List;
+import java.util.SplittableRandom;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.LockSupport;
+
+/** One client of a cluster: it speaks to one node until that disappoints it, and then to another. */
+final class ClusterClient {
+
+    /** One call in so many waits for all nodes, but only of one client at a time. */
+    private static final int AT_ALL = 200;
+
+    /** One call in so many writes at {@code one}. */
+    private static final int PLAIN = 40;
+
+    /** One put in so many is sent again, because the client has not waited for the answer. */
+    private static final int LOST_ANSWER = 10;
+
+    /** One call in so many lists keys. */
+    private static final int LIST = 30;
+
+    private final ClusterClients clients;
+    private final String name;
+    private final SplittableRandom random;
+    private final KeyReader reader;
+    private final KeyWriter writer;
+    private final RepeatedRequests repeated = new RepeatedRequests();
+    private final List<ClientWorkload> errands;
+    private int node;
+
+    ClusterClient(ClusterClients clients, int number, int node, SplittableRandom random) {
+        this.clients = clients;
+        this.name = "client " + number;
+        this.node = node;
+        this.random = random;
+        this.reader = new KeyReader(clients, name, false);
+        this.writer = new KeyWriter(clients, name, random, reader);
+        this.errands = List.of(
+                clients.expiring(number),
+                clients.lock(number, name),
+                clients.limiter(),
+                new Pipeline("own-" + number),
+                clients.follower(number),
+                repeated);
+    }
+
+    void run() {
+        while (!clients.isClosed()) {
+            try (Connections at = clients.connect(node)) {
+                while (!clients.isClosed() && act(at)) {
+                    LockSupport.parkNanos(1_000L * random.nextInt(clients.longestPauseMicros()));
+                }
+            } catch (IOException e) {
+                // The next node is tried.
+            } catch (AssertionError | RuntimeException e) {
+                clients.complain(name + " at node " + node + ": " + e);
+            }
+            node = clients.anyNode(random);
+            LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(10));
+        }
+    }
+
+    /** Returns false if the node refused. */
+    private boolean act(Connections at) throws IOException {
+        clients.activity().lock();
+        try {
+            boolean goesOn = step(at);
+            if (!goesOn && !clients.isClosed()) { // what a node takes though it reaches no leader
+                boolean unused = writePlain(at);
+            }
+            return goesOn;
+        } finally {
+            clients.activity().unlock();
+        }
+    }
+
+    private boolean step(Connections at) throws IOException {
+        for (ClientWorkload errand : errands) {
+            if (!errand.run(at, random)) {
+                return false;
+            }
+        }
+        if (random.nextInt(PLAIN) == 0 && !writePlain(at)) {
+            return false;
+        }
+        if (random.nextInt(LIST) == 0) {
+            List<KeyHistory> listed = List.of(clients.history("value-1"), clients.history("value-2"));
+            String first = listed.get(0).key();
+            return reader.list(listed, first.substring(0, first.length() - 1), at, random);
+        }
+        String key = ClusterClients.KEYS.get(random.nextInt(ClusterClients.KEYS.size()));
+        KeyHistory history = clients.history(key);
+        int what = random.nextInt(20);
+        if (what < 8) {
+            return read(history, at, what);
+        } else if (key.startsWith("count")) {
+            return writer.add(history, at);
+        } else if (!KeyReader.halves(history.key()).isEmpty()) {
+            return writer.writeTogether(history, at);
+        } else if (what < 10) {
+            return writer.delete(history, at);
+        } else if (what < 14) {
+            return writer.replace(history, at);
+        } else if (random.nextInt(clients.losesAnswers() ? 1 : LOST_ANSWER) == 0) {
+            return writer.putOnce(history, node, repeated);
+        }
+        boolean atAll =
+                random.nextInt(AT_ALL / 10) == 0 && clients.waitsForAll().tryAcquire();
+        try {
+            return writer.put(history, at, atAll);
+        } finally {
+            if (atAll) {
+                clients.waitsForAll().release();
+            }
+        }
+    }
+
+    private boolean writePlain(Connections at) throws IOException {
+        return clients.plain()
+                .write(at.web(), at.node(), random.nextInt(4) == 0, request -> clients.insist(request, random));
+    }
+
+    private boolean read(KeyHistory history, Connections at, int how) throws IOException {
+        if (how == 0) {
+            return reader.readOld(history, at.web(), node, 0);
+        } else if (how == 1 && KeyReader.halves(history.key()).isEmpty()) {
+            return reader.readOnly(history, at.redis(), node);
+        }
+        ServerConnection server = random.nextBoolean() ? at.web() : at.redis();
+        List<String> halves = KeyReader.halves(history.key());
+        return halves.isEmpty() || random.nextBoolean()
+                ? reader.read(history, server, at.redis(), node) != null
+                : reader.readOne(history, halves.get(random.nextInt(2)), server, node) != null;
+    }
+}

@@ -1,0 +1,427 @@
+package io.stave.crash.cluster;
+
+import io.stave.crash.check.KeyHistory;
+import io.stave.crash.check.KeyHistory.Kind;
+import io.stave.crash.check.KeyHistory.Operation;
+import io.stave.crash.check.LockHistory;
+import io.stave.crash.check.RateLimitHistory;
+import io.stave.crash.check.SlotVersions;
+import io.stave.crash.cluster.ClientWorkload.Connections;
+import io.stave.crash.support.ServerConnection;
+import io.stave.crash.support.ServerConnection.Answer;
+import io.stave.crash.support.ServerConnection.Request;
+import java.io.IOException;
+import java.net.InetSocketAddress;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.SplittableRandom;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ConcurrentMap;
+import java.util.concurrent.Semaphore;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.concurrent.locks.Lock;
+import java.util.concurrent.locks.LockSupport;
+import java.util.concurrent.locks.ReadWriteLock;
+import java.util.concurrent.locks.ReentrantReadWriteLock;
+
+/**
+ * Clients of a cluster, over HTTP and the Redis protocol. They share a few keys, whose histories are kept. From time to
+ * time they turn to new keys, so that no history gets long. What they judge themselves is among the
+ * {@link #complaints}.
+ */
+final class ClusterClients implements AutoCloseable {
+
+    private static final int CLIENTS = 6;
+
+    /**
+     * Keys with a value, of which the twins lie in one slot; pairs of keys that are written together, in one slot and
+     * in two; and counters.
+     */
+    static final List<String> KEYS =
+            List.of("value-1", "value-2", "{twins}1", "{twins}2", "pair-1", "span-1", "count-1", "count-2");
+
+    /** Longer than a server takes for any answer, but that to a write for all nodes. */
+    private static final int PATIENCE_MILLIS = 25_000;
+
+    /** So long after a node has refused to use two slots together, all do. */
+    private static final long SPREAD_NANOS = TimeUnit.SECONDS.toNanos(10);
+
+    private static final int LOCKS = 2;
+    private static final String EXPIRING = "expiring-";
+
+    private final List<InetSocketAddress> http;
+    private final List<InetSocketAddress> redis;
+    private final ConcurrentMap<String, KeyHistory> histories = new ConcurrentHashMap<>();
+    private final ConcurrentMap<String, SlotVersions> versions = new ConcurrentHashMap<>();
+    private final ConcurrentMap<String, Long> complaints = new ConcurrentHashMap<>();
+    private final List<LockHistory> locks = List.of(new LockHistory(), new LockHistory());
+    private final ConcurrentMap<Integer, RateLimitHistory> allowances = new ConcurrentHashMap<>();
+    private final boolean scripts;
+    private final TestCluster cluster;
+    private final PlainWrites plain = new PlainWrites();
+    private final Set<String> expired = ConcurrentHashMap.newKeySet();
+    private final List<Thread> threads = new ArrayList<>();
+    private final List<ResponseTimeMonitor> watches = new ArrayList<>();
+    private final AtomicLong values = new AtomicLong();
+    private final Semaphore waitsForAll = new Semaphore(1);
+    private final long beginning = System.nanoTime();
+    final AtomicLong reads = new AtomicLong();
+    final AtomicLong writes = new AtomicLong();
+    final AtomicLong unanswered = new AtomicLong();
+
+    /** Each client holds it for reading while it does something. */
+    private final ReadWriteLock activity = new ReentrantReadWriteLock(true);
+
+    private volatile List<Integer> nodes = List.of(0, 1, 2);
+
+    /** Whether the cluster has gone on without a majority, after which nobody can tell whether changes are missing. */
+    private volatile boolean wereRecovered;
+
+    private volatile int generation;
+
+    /** When a node first refused to use two slots together. */
+    private volatile long divided = KeyHistory.NEVER;
+
+    /** Whether all speed is theirs. */
+    private volatile boolean alone = true;
+
+    private volatile boolean rests;
+    private volatile boolean losesAnswers;
+    private volatile boolean closed;
+
+    /** Of all acknowledged writes, when the last one began. Guarded by this. */
+    private long latest;
+
+    /**
+     * Creates them.
+     *
+     * @param release the class path that the nodes begin with: an earlier release runs no scripts, and shows no changes
+     */
+    ClusterClients(TestCluster cluster, String release, SplittableRandom random) {
+        this.scripts = !TestCluster.isOld(release);
+        this.cluster = cluster;
+        this.http = cluster.http();
+        this.redis = cluster.redis();
+        for (int i = 0; i < http.size(); i++) {
+            watches.add(new ResponseTimeMonitor(i, http.get(i)));
+        }
+        for (int i = 0; i < CLIENTS; i++) {
+            ClusterClient client = new ClusterClient(this, i, i % TestCluster.NODES, random.split());
+            threads.add(new Thread(client::run, "client-" + i));
+        }
+    }
+
+    void start() {
+        watches.forEach(ResponseTimeMonitor::start);
+        threads.forEach(Thread::start);
+    }
+
+    /** Clients speak to these nodes from now on. */
+    void nodes(Collection<Integer> members) {
+        nodes = List.copyOf(members);
+    }
+
+    int anyNode(SplittableRandom random) {
+        List<Integer> now = nodes;
+        return now.get(random.nextInt(now.size()));
+    }
+
+    /** To be held by a client while it does something. */
+    Lock activity() {
+        return activity.readLock();
+    }
+
+    /** Has most nodes be lost while no client does anything, so that the survivor may have all that was said. */
+    void loseMajority(Procedure.Action loss) throws IOException, InterruptedException {
+        activity.writeLock().lock();
+        try {
+            loss.run();
+            nodes.forEach(plain::loseHandedOff);
+            wereRecovered = true;
+        } finally {
+            activity.writeLock().unlock();
+        }
+    }
+
+    /** Has clients leave the speed of the cluster to others: they pause for longer, and write no long values. */
+    void slowDown() {
+        alone = false;
+    }
+
+    /** Has them do little, which leaves the processors to nodes that start; or no longer. */
+    void rest(boolean now) {
+        rests = now;
+    }
+
+    /** Between two requests of a client. */
+    int longestPauseMicros() {
+        return rests ? 200_000 : alone ? 4_000 : 50_000;
+    }
+
+    /** Whether clients often leave before the answer, and send the same request again. */
+    void loseAnswers(boolean often) {
+        losesAnswers = often;
+    }
+
+    boolean losesAnswers() {
+        return losesAnswers;
+    }
+
+    /** A node without a replica asks another one, whose lag it does not tell. */
+    boolean isLagWhole() {
+        return cluster.hasAllEverywhere();
+    }
+
+    /** A write at {@code all} does not wait for a replica that was just given up, and that may still be read. */
+    boolean keepsItsReplicas(int node) {
+        return cluster.hasAllEverywhere() && !cluster.node(node).isLeaving;
+    }
+
+    boolean isClosed() {
+        return closed;
+    }
+
+    /** When the clients began. */
+    long beginning() {
+        return beginning;
+    }
+
+    long nextValue() {
+        long value = values.incrementAndGet();
+        return alone || !ScenarioValues.isLong(value) ? value : nextValue();
+    }
+
+    /** What a value stands for in bytes that somebody has found. */
+    static long value(byte[] bytes) {
+        return ScenarioValues.value(bytes);
+    }
+
+    Connections connect(int node) throws IOException {
+        ServerConnection web = connect(node, true);
+        try {
+            return new Connections(node, web, connect(node, false));
+        } catch (IOException e) {
+            web.close();
+            throw e;
+        }
+    }
+
+    private ServerConnection connect(int node, boolean overHttp) throws IOException {
+        ServerConnection connection =
+                new ServerConnection((overHttp ? http : redis).get(node), overHttp, PATIENCE_MILLIS);
+        connection.listener(watches.get(node)::judge);
+        return connection.logIn(cluster.token());
+    }
+
+    PlainWrites plain() {
+        return plain;
+    }
+
+    /** Held by who waits for all nodes, which takes long if one is down. */
+    Semaphore waitsForAll() {
+        return waitsForAll;
+    }
+
+    /** From when a lifetime counts whose write was just answered: beside an earlier release, from the request. */
+    private long lifeBegins(long asked) {
+        return scripts ? StallDetector.answered(asked) : asked;
+    }
+
+    ClientWorkload expiring(int client) {
+        return new ExpiringKey.Writer(EXPIRING + client + "-", expired::add, this::lifeBegins);
+    }
+
+    ClientWorkload lock(int client, String name) {
+        int which = client % LOCKS;
+        return new LockWorkload("{lock-" + which + "}", locks.get(which), name, scripts, this::lifeBegins);
+    }
+
+    ClientWorkload follower(int client) {
+        return scripts ? new ChangesWorkload("{followed-" + client + "}", () -> wereRecovered) : (at, random) -> true;
+    }
+
+    ClientWorkload limiter() {
+        return scripts
+                ? new ScriptWorkload(number -> allowances.computeIfAbsent(number, unused -> new RateLimitHistory()))
+                : (at, random) -> true;
+    }
+
+    /** Sends a request to one node after the other until it is answered. */
+    Answer insist(Request request, SplittableRandom random) throws IOException {
+        while (!closed) {
+            int node = anyNode(random);
+            try (ServerConnection server = connect(node, true)) {
+                if (random.nextBoolean()) {
+                    server.leaveAfter(request, request.length(), random);
+                } else {
+                    Answer answer = server.call(request);
+                    if (answer.isDone() || answer.isUnmet()) {
+                        return answer;
+                    }
+                }
+            } catch (IOException e) {
+                // The next node may know what has become of it.
+            }
+            LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(20));
+        }
+        throw new IOException("given up");
+    }
+
+    /** Judges what a request was answered that needs two slots: when the keys are spread, all nodes refuse it. */
+    void spanned(Answer answer, long start) {
+        if (answer.isCrossSlot()) {
+            divided = Math.min(divided, System.nanoTime());
+        } else if (answer.status() == 200 && divided != KeyHistory.NEVER && start - divided > SPREAD_NANOS) {
+            throw new AssertionError("keys of two slots were written together, though there are several shards");
+        }
+    }
+
+    /** Begins to upload a value of up to 40 MB to a node. */
+    Thread upload(int node, SplittableRandom random) {
+        KeyHistory history = history("upload");
+        long value = -values.incrementAndGet();
+        byte[] bytes = ScenarioValues.bytes(value);
+        Thread thread = new Thread(
+                () -> {
+                    long start = System.nanoTime();
+                    Operation begun =
+                            new Operation(Kind.WRITE, 0, value, start, KeyHistory.NEVER, "uploader at " + node, false);
+                    history.add(begun);
+                    try (ServerConnection server =
+                            new ServerConnection(http.get(node), true, PATIENCE_MILLIS).logIn(cluster.token())) {
+                        Answer answer =
+                                server.call(server.put(history.key(), bytes, Long.MAX_VALUE, random.nextBoolean()));
+                        history.end(begun, KeyWriter.ended(begun, answer, System.nanoTime()));
+                    } catch (IOException e) {
+                        unanswered.incrementAndGet(); // Nobody knows whether it is there.
+                    }
+                },
+                "uploader");
+        thread.start();
+        return thread;
+    }
+
+    private String prefix() {
+        return "g" + generation + "-";
+    }
+
+    /** The history of one of the present keys. */
+    KeyHistory history(String name) {
+        return histories.computeIfAbsent(prefix() + name, KeyHistory::new);
+    }
+
+    /** The versions in the slot of a key whose history is kept. */
+    SlotVersions versions(String key) {
+        int brace = key.indexOf('}');
+        return versions.computeIfAbsent(brace < 0 ? key : key.substring(0, brace), slot -> new SlotVersions());
+    }
+
+    /** The histories of the keys that clients use now. */
+    List<KeyHistory> present() {
+        String present = prefix();
+        return histories.values().stream()
+                .filter(history -> history.key().startsWith(present))
+                .toList();
+    }
+
+    /** Has clients use new keys. Returns the histories of the present ones. */
+    List<KeyHistory> turn() {
+        List<KeyHistory> present = present();
+        String before = "g" + (generation - 1) + "-";
+        versions.keySet().removeIf(slot -> slot.startsWith(before));
+        plain.turn();
+        generation++;
+        return present;
+    }
+
+    List<KeyHistory> all() {
+        return List.copyOf(histories.values());
+    }
+
+    void complain(String what) {
+        complaints.merge(what, 1L, Long::sum);
+    }
+
+    /** What servers did or said that they should not have. */
+    Map<String, Long> complaints() {
+        return complaints;
+    }
+
+    /** Waits until a write was acknowledged that began after a time; returns whether that came to pass. */
+    synchronized boolean awaitWrite(long after, long patienceMillis) throws InterruptedException {
+        long deadline = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(patienceMillis);
+        while (latest < after) {
+            long left = deadline - System.nanoTime();
+            if (left <= 0) {
+                return false;
+            }
+            TimeUnit.NANOSECONDS.timedWait(this, left);
+        }
+        return true;
+    }
+
+    synchronized void acknowledged(long start) {
+        writes.incrementAndGet();
+        if (start > latest) {
+            latest = start;
+            notifyAll();
+        }
+    }
+
+    /** Reads keys at a node, after everything else; waits until it answers. */
+    void readAll(int node, List<KeyHistory> keys) throws InterruptedException {
+        KeyReader reader = new KeyReader(this, "after all, node " + node, true);
+        int found = 0;
+        boolean plainToo = false;
+        long deadline = System.nanoTime() + TestCluster.PATIENCE.toNanos();
+        String why = "";
+        while (found < keys.size() || !plainToo) {
+            try (Connections at = connect(node)) {
+                while (found < keys.size()) {
+                    if (reader.read(keys.get(found), at.redis(), at.redis(), node) == null) {
+                        why = at.redis().refusal();
+                        break;
+                    }
+                    found++;
+                }
+                if (found == keys.size()) {
+                    ExpiringKey.requireGone(Set.copyOf(expired), PlainWrites.list(at.web(), EXPIRING));
+                    plain.check(at.web(), cluster.probes::refusedHandOffs, deadline - System.nanoTime());
+                    plainToo = true;
+                }
+            } catch (AssertionError e) { // which is a finding, and not the end
+                complain("after all, node " + node + ": " + e.getMessage());
+                plainToo = found == keys.size();
+                found = Math.min(found + 1, keys.size());
+            } catch (IOException e) {
+                why = e.toString(); // it is tried again
+            }
+            if (System.nanoTime() > deadline) {
+                throw new AssertionError("node " + node + " does not answer: " + why);
+            }
+            TimeUnit.MILLISECONDS.sleep(10);
+        }
+    }
+
+    /** Ends the clients; returns when the last has its answer. */
+    @Override
+    public void close() {
+        boolean isFirst = !closed;
+        closed = true;
+        for (Thread thread : threads) {
+            try {
+                thread.join();
+            } catch (InterruptedException e) {
+                Thread.currentThread().interrupt();
+            }
+        }
+        watches.forEach(ResponseTimeMonitor::close);
+        if (isFirst) {
+            System.out.println(plain);
+        }
+    }
+}

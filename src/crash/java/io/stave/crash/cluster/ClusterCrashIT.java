@@ -1,0 +1,91 @@
+package io.stave.crash.cluster;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertNotEquals;
+
+import io.stave.Proof;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.stream.Collectors;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.Arguments;
+import org.junit.jupiter.params.provider.MethodSource;
+
+/**
+ * Three servers as a cluster, while one thing after another goes wrong: each acknowledged write is there in the end, on
+ * every node, and no answer contradicts another. {@code -Dstave.crash.minutes=60} makes it a campaign,
+ * {@code -Dstave.crash.seed=} repeats one, {@code -Dstave.crash.faults=} names some of {@link ClusterFault}, and
+ * {@code -Dstave.crash.release=} the jar of a server that the nodes begin with. With {@code -Dstave.crash.steady=0.6}
+ * more clients use the cluster at 60 % of its speed, and are counted.
+ */
+@Tag("proof")
+class ClusterCrashIT {
+
+    /** What a short proof tries. */
+    private static final List<ClusterFault> SAMPLE = List.of(
+            ClusterFault.KILL_LEADER,
+            ClusterFault.PAUSE_LEADER,
+            ClusterFault.CUT_OFF_LEADER,
+            ClusterFault.POWER_CUT_OF_ALL,
+            ClusterFault.KILL_LEADER,
+            ClusterFault.KILL_FOLLOWER);
+
+    /** What takes one node away at a time, or adds and removes some: clients should hardly notice. */
+    private static final List<ClusterFault> SURVIVED = List.of(
+            ClusterFault.KILL_LEADER,
+            ClusterFault.KILL_FOLLOWER,
+            ClusterFault.PAUSE_LEADER,
+            ClusterFault.PAUSE_FOLLOWER,
+            ClusterFault.CUT_OFF_LEADER,
+            ClusterFault.CUT_ONE_WAY,
+            ClusterFault.POWER_CUT_OF_ONE,
+            ClusterFault.ROLLING_RESTART,
+            ClusterFault.GROW_AND_SHRINK);
+
+    private final long seed = Long.getLong("stave.crash.seed", System.nanoTime());
+    private final int minutes = Integer.getInteger("stave.crash.minutes", Proof.of(0, 0, 60));
+
+    @Test
+    @Tag("long")
+    void nothingIsLostWhateverGoesWrong() throws Exception {
+        String release = System.getProperty("stave.crash.release", System.getProperty("java.class.path"));
+        String steady = System.getProperty("stave.crash.steady", "0");
+        List<ClusterFault> usual = steady.equals("0") ? SAMPLE : SURVIVED;
+        String faults = System.getProperty(
+                "stave.crash.faults",
+                usual == SAMPLE && minutes > 0
+                        ? "any"
+                        : usual.stream().map(Enum::name).collect(Collectors.joining(",")));
+        assertEquals(
+                "", run(false, "faults=" + faults, "minutes=" + minutes, "release=" + release, "steady=" + steady));
+    }
+
+    /** Each bug, and faults that show it. */
+    static List<Arguments> bugs() {
+        return List.of(
+                        Arguments.of("bug: a read does not ask who leads", "KILL_FOLLOWER"),
+                        Arguments.of("bug: the log is not forced", "POWER_CUT_OF_ALL"),
+                        Arguments.of("bug: votes are not stored", "PAUSE_LEADER,PAUSE_LEADER,START_IN_ANY_ORDER"))
+                .subList(0, Proof.of(1, 1, 3));
+    }
+
+    @Tag("long")
+    @ParameterizedTest
+    @MethodSource("bugs")
+    void aBugIsNoticed(String bug, String faults) throws Exception {
+        assertNotEquals("", run(true, "faults=" + faults, "rules=" + bug));
+    }
+
+    /** What a trial has found, in a network and with disks of its own if that is possible. */
+    private String run(boolean isWanted, String... settings) throws Exception {
+        String obstacle = Scenarios.obstacle();
+        if (obstacle != null) {
+            System.out.println("SKIPPED: partitions, power cuts and full disks, for " + obstacle);
+        }
+        List<String> all = new ArrayList<>(List.of("seed=" + seed));
+        all.addAll(List.of(settings));
+        return Scenarios.run(ClusterScenario.class, obstacle == null, isWanted, minutes, all);
+    }
+}

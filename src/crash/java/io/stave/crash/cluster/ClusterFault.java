@@ -1,0 +1,349 @@
+package io.stave.crash.cluster;
+
+import java.io.IOException;
+import java.util.List;
+import java.util.SplittableRandom;
+import java.util.concurrent.TimeUnit;
+
+/**
+ * What may go wrong in a cluster of three, while clients read and write. {@link TestCluster#heal} ends each, as whoever
+ * runs the cluster would: by starting what does not run.
+ */
+enum ClusterFault {
+    KILL_LEADER(true, false) {
+        @Override
+        void strike(TestCluster cluster, SplittableRandom random) throws IOException, InterruptedException {
+            cluster.kill(cluster.leader());
+        }
+    },
+    KILL_FOLLOWER(true, false) {
+        @Override
+        void strike(TestCluster cluster, SplittableRandom random) throws IOException, InterruptedException {
+            cluster.kill(follower(cluster, random));
+        }
+    },
+    KILL_MAJORITY(false, false) {
+        @Override
+        void strike(TestCluster cluster, SplittableRandom random) throws IOException, InterruptedException {
+            cluster.kill(cluster.leader(), follower(cluster, random));
+        }
+    },
+    KILL_ALL(false, false) {
+        @Override
+        void strike(TestCluster cluster, SplittableRandom random) throws IOException, InterruptedException {
+            cluster.kill(0, 1, 2);
+        }
+    },
+    /** The leader sleeps until another one is elected, and wakes with requests that came meanwhile. */
+    PAUSE_LEADER(true, false) {
+        @Override
+        void strike(TestCluster cluster, SplittableRandom random) throws IOException, InterruptedException {
+            cluster.pause(cluster.leader());
+        }
+    },
+    PAUSE_FOLLOWER(true, false) {
+        @Override
+        void strike(TestCluster cluster, SplittableRandom random) throws IOException, InterruptedException {
+            cluster.pause(follower(cluster, random));
+        }
+    },
+    /** The leader sees neither of the others, but its clients. */
+    CUT_OFF_LEADER(true, true) {
+        @Override
+        void strike(TestCluster cluster, SplittableRandom random) throws IOException, InterruptedException {
+            cluster.isolate(cluster.leader());
+        }
+    },
+    /** Each node sees a majority, and no two the same one. */
+    CUT_ONE_LINK(true, true) {
+        @Override
+        void strike(TestCluster cluster, SplittableRandom random) throws IOException, InterruptedException {
+            int leader = cluster.leader();
+            int other = follower(cluster, random);
+            cluster.cut(leader, other);
+            cluster.cut(other, leader);
+        }
+    },
+    /** A node that is cut off takes plain writes by itself, and brings them to the others, also after a kill. */
+    HAND_OFF(true, true) {
+        @Override
+        void strike(TestCluster cluster, SplittableRandom random) throws IOException, InterruptedException {
+            int node = random.nextInt(TestCluster.NODES);
+            String key = "handed-off-" + random.nextInt(Integer.MAX_VALUE);
+            cluster.isolate(node);
+            cluster.await(() -> cluster.probes.handsOff(node, key));
+            if (random.nextBoolean()) {
+                cluster.kill(node);
+            }
+            cluster.heal();
+            cluster.awaitKey(key);
+        }
+    },
+    /** What the leader sends to one node, or to both, is lost, and it hears them all the same; or the reverse. */
+    CUT_ONE_WAY(true, true) {
+        @Override
+        void strike(TestCluster cluster, SplittableRandom random) throws IOException, InterruptedException {
+            int leader = cluster.leader();
+            boolean sends = random.nextBoolean();
+            for (int i = 1 + random.nextInt(2); i < TestCluster.NODES; i++) {
+                int other = (leader + i) % TestCluster.NODES;
+                cluster.cut(sends ? leader : other, sends ? other : leader);
+            }
+        }
+    },
+    FLAPPING_NETWORK(true, true) {
+        @Override
+        void strike(TestCluster cluster, SplittableRandom random) throws IOException, InterruptedException {
+            for (int i = 0; i < 5; i++) {
+                cluster.isolate(random.nextInt(TestCluster.NODES));
+                TimeUnit.MILLISECONDS.sleep(random.nextInt(50, 600));
+                cluster.healNetwork();
+                TimeUnit.MILLISECONDS.sleep(random.nextInt(50, 300));
+            }
+        }
+    },
+    SLOW_NETWORK(true, true) {
+        @Override
+        void strike(TestCluster cluster, SplittableRandom random) throws IOException, InterruptedException {
+            cluster.slowNetwork(cluster.leader(), random.nextInt(500, 5_000));
+        }
+    },
+    /** A node loses what it has not forced. */
+    POWER_CUT_OF_ONE(true, true) {
+        @Override
+        void strike(TestCluster cluster, SplittableRandom random) throws IOException, InterruptedException {
+            cluster.cutPower(random.nextInt(TestCluster.NODES));
+        }
+    },
+    POWER_CUT_OF_ALL(false, true) {
+        @Override
+        void strike(TestCluster cluster, SplittableRandom random) throws IOException, InterruptedException {
+            cluster.cutPower(0, 1, 2);
+        }
+    },
+    /** The node with the newest data sleeps while another loses what it has not forced. */
+    POWER_CUT_DURING_PAUSE(false, true) {
+        @Override
+        void strike(TestCluster cluster, SplittableRandom random) throws IOException, InterruptedException {
+            int leader = cluster.leader();
+            int other = follower(cluster, random);
+            boolean first = random.nextBoolean();
+            cluster.pause(first ? leader : other);
+            cluster.cutPower(first ? other : leader);
+            cluster.start(first ? other : leader);
+        }
+    },
+    /**
+     * All nodes stop; two come back and take writes; one of those gives way to the third, which has to learn of them
+     * from the other.
+     */
+    START_IN_ANY_ORDER(true, false) {
+        @Override
+        void strike(TestCluster cluster, SplittableRandom random) throws IOException, InterruptedException {
+            int late = random.nextInt(TestCluster.NODES);
+            cluster.kill(0, 1, 2);
+            int first = (late + 1) % TestCluster.NODES;
+            int second = (late + 2) % TestCluster.NODES;
+            cluster.start(first);
+            cluster.start(second);
+            cluster.awaitWrite();
+            cluster.kill(random.nextBoolean() ? first : second);
+            cluster.start(late);
+        }
+    },
+    /** One after the other stops as it is asked to, and starts again. */
+    ROLLING_RESTART(true, false) {
+        @Override
+        void strike(TestCluster cluster, SplittableRandom random) throws IOException, InterruptedException {
+            for (int node = 0; node < TestCluster.NODES; node++) {
+                cluster.stop(node);
+                cluster.heal();
+                cluster.awaitMembers();
+            }
+        }
+    },
+    /**
+     * One after the other stops and starts with the tested release, while another one dies. Has nodes of two releases
+     * work together where the trial began with an earlier one.
+     */
+    UPGRADE(true, false) {
+        @Override
+        void strike(TestCluster cluster, SplittableRandom random) throws IOException, InterruptedException {
+            for (int node = 0; node < TestCluster.NODES; node++) {
+                cluster.stop(node);
+                cluster.upgrade(node);
+                cluster.heal();
+                cluster.awaitMembers();
+                cluster.awaitWrites(200);
+                cluster.kill(cluster.leader());
+                cluster.awaitWrite();
+                cluster.heal();
+                cluster.awaitMembers();
+            }
+        }
+    },
+    /** A node comes back with nothing, under the address that it had. */
+    EMPTY_DISK(true, false) {
+        @Override
+        void strike(TestCluster cluster, SplittableRandom random) throws IOException, InterruptedException {
+            int node = follower(cluster, random);
+            cluster.kill(node);
+            cluster.wipe(node);
+            cluster.start(node);
+        }
+    },
+    /** A shard is divided, and a node dies before, during or after that. */
+    DIVIDE(true, false) {
+        @Override
+        void strike(TestCluster cluster, SplittableRandom random) throws IOException, InterruptedException {
+            cluster.operator.divideFurther(1);
+            TimeUnit.MILLISECONDS.sleep(random.nextInt(5_000));
+            cluster.kill(random.nextInt(TestCluster.NODES));
+        }
+    },
+    /** A node is removed, and joins again with an empty disk. */
+    REMOVE_AND_ADD(true, false) {
+        @Override
+        void strike(TestCluster cluster, SplittableRandom random) throws IOException, InterruptedException {
+            int node = random.nextInt(TestCluster.NODES);
+            cluster.operator.remove(node);
+            cluster.kill(node);
+            cluster.wipe(node);
+            cluster.awaitWrite();
+            cluster.start(node);
+        }
+    },
+    /** Two more nodes join and are removed again, while others are cut off, paused or killed. */
+    GROW_AND_SHRINK(true, true) {
+        @Override
+        void strike(TestCluster cluster, SplittableRandom random) throws IOException, InterruptedException {
+            cluster.operator.grow();
+            strikeAnother(cluster, random);
+            cluster.awaitMembers();
+            strikeAnother(cluster, random);
+            cluster.awaitMembers();
+            cluster.operator.shrink();
+            strikeAnother(cluster, random);
+            cluster.operator.awaitShrunk();
+        }
+
+        private void strikeAnother(TestCluster cluster, SplittableRandom random)
+                throws IOException, InterruptedException {
+            TimeUnit.MILLISECONDS.sleep(random.nextInt(5_000));
+            List<ClusterFault> others =
+                    List.of(KILL_LEADER, KILL_FOLLOWER, PAUSE_LEADER, CUT_OFF_LEADER, POWER_CUT_OF_ONE);
+            others.get(random.nextInt(others.size())).strike(cluster, random);
+            cluster.awaitWrite();
+            cluster.heal();
+        }
+    },
+    /** A node with an empty disk joins, and the leader dies while the node gets its data. */
+    KILL_DURING_SNAPSHOT(false, false) {
+        @Override
+        void strike(TestCluster cluster, SplittableRandom random) throws IOException, InterruptedException {
+            int leader = cluster.leader();
+            int node = (leader + random.nextInt(1, TestCluster.NODES)) % TestCluster.NODES;
+            cluster.kill(node);
+            cluster.wipe(node);
+            cluster.start(node);
+            cluster.await(node, "taking over the data");
+            cluster.kill(leader);
+        }
+    },
+    /**
+     * A bit of one node's log, data or votes changes while it is off. Whether it notices or not, nobody must be given a
+     * wrong answer until it is replaced.
+     */
+    DAMAGED_FILE(true, false) {
+        @Override
+        void strike(TestCluster cluster, SplittableRandom random) throws IOException, InterruptedException {
+            int node = random.nextInt(TestCluster.NODES);
+            cluster.kill(node);
+            cluster.damage(node, random);
+            cluster.start(node);
+            cluster.awaitStartOrEnd(node);
+            cluster.awaitWrites(200);
+            cluster.kill(node);
+            cluster.wipe(node);
+        }
+    },
+    FULL_DISK(true, true) {
+        @Override
+        void strike(TestCluster cluster, SplittableRandom random) throws IOException, InterruptedException {
+            cluster.fill(random.nextInt(TestCluster.NODES));
+        }
+    },
+    /** Clients leave before they are answered and send the same again, while the leader dies. */
+    LOST_ANSWERS(true, false) {
+        @Override
+        void strike(TestCluster cluster, SplittableRandom random) throws IOException, InterruptedException {
+            cluster.loseAnswers();
+            cluster.awaitWrite();
+            cluster.kill(cluster.leader());
+        }
+    },
+    /** A value of many megabytes arrives while the leader dies. */
+    LONG_UPLOAD(true, false) {
+        @Override
+        void strike(TestCluster cluster, SplittableRandom random) throws IOException, InterruptedException {
+            int leader = cluster.leader();
+            Thread upload = cluster.upload(random.nextInt(TestCluster.NODES), random.split());
+            TimeUnit.MILLISECONDS.sleep(random.nextInt(800));
+            cluster.kill(leader);
+            upload.join();
+        }
+    },
+    /** A node takes a backup while another one dies. */
+    BACKUP(true, false) {
+        @Override
+        void strike(TestCluster cluster, SplittableRandom random) throws IOException, InterruptedException {
+            int node = random.nextInt(TestCluster.NODES);
+            cluster.kill((node + random.nextInt(1, TestCluster.NODES)) % TestCluster.NODES);
+            cluster.backUp(node);
+        }
+    },
+    /** The clock of a node, often the leader's, is hours ahead or behind. */
+    CLOCK_JUMP(true, false) {
+        @Override
+        void strike(TestCluster cluster, SplittableRandom random) throws IOException, InterruptedException {
+            int node = random.nextBoolean() ? cluster.leader() : random.nextInt(TestCluster.NODES);
+            cluster.turnOn(node, FaultSwitches.CLOCK, random.nextInt(-10_000_000, 10_000_000));
+        }
+    },
+    /** Each force of the leader takes some seconds, until another node leads. */
+    SLOW_DISK(true, false) {
+        @Override
+        void strike(TestCluster cluster, SplittableRandom random) throws IOException, InterruptedException {
+            int leader = cluster.leader();
+            cluster.turnOn(leader, FaultSwitches.SLOW_DISK, random.nextInt(4_000, 10_000));
+            cluster.awaitLeaderOtherThan(leader);
+        }
+    },
+    /** A force fails at the leader, and what it should have forced is gone. */
+    FAILING_DISK(true, true) {
+        @Override
+        void strike(TestCluster cluster, SplittableRandom random) throws IOException, InterruptedException {
+            int leader = cluster.leader();
+            cluster.turnOn(leader, FaultSwitches.FAILING_DISK, 1);
+            cluster.awaitWrite();
+            cluster.cutPower(leader);
+        }
+    };
+
+    /** Whether writes must go on. */
+    final boolean writesGoOn;
+
+    /** Whether it takes disks and a network of the test's own. */
+    final boolean needsMachines;
+
+    ClusterFault(boolean writesGoOn, boolean needsMachines) {
+        this.writesGoOn = writesGoOn;
+        this.needsMachines = needsMachines;
+    }
+
+    abstract void strike(TestCluster cluster, SplittableRandom random) throws IOException, InterruptedException;
+
+    private static int follower(TestCluster cluster, SplittableRandom random) throws InterruptedException {
+        return (cluster.leader() + random.nextInt(1, TestCluster.NODES)) % TestCluster.NODES;
+    }
+}

@@ -1,0 +1,279 @@
+package io.stave.crash.cluster;
+
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
+import static org.junit.jupiter.api.Assertions.assertDoesNotThrow;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.stave.crash.check.KeyHistory;
+import io.stave.crash.check.KeyHistory.Kind;
+import io.stave.crash.check.KeyHistory.Operation;
+import io.stave.crash.check.LockHistory;
+import io.stave.crash.check.RateLimitHistory;
+import io.stave.crash.check.SlotVersions;
+import io.stave.crash.cluster.PlainWrites.Fate;
+import io.stave.crash.support.KnownErrors;
+import io.stave.crash.support.ServerConnection.Answer;
+import io.stave.crash.support.ServerConnection.Request;
+import io.stave.server.service.Value;
+import java.io.IOException;
+import java.net.InetSocketAddress;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
+import java.util.NavigableSet;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Predicate;
+import java.util.function.Supplier;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.function.Executable;
+
+/**
+ * What clients of a cluster judge beside the histories of keys: answers that keep the promises, and that break them.
+ */
+class ClusterGuaranteesTest {
+
+    private static final Answer OK = new Answer(200, null);
+
+    private static void breaks(Executable answers) {
+        AssertionError unused = assertThrows(AssertionError.class, answers);
+    }
+
+    private static Answer text(String text) {
+        return new Answer(200, text.getBytes(ISO_8859_1));
+    }
+
+    private static Answer error(String code) {
+        return new Answer(KnownErrors.status(code), null, List.of(), code, Map.of());
+    }
+
+    private static Answer version(long version) {
+        return new Answer(200, null, List.of(), "", Map.of("etag", "\"" + version + "\""));
+    }
+
+    private static long seconds(double seconds) {
+        return (long) (seconds * TimeUnit.SECONDS.toNanos(1));
+    }
+
+    @Test
+    void versionsGrowWithinASlotAndStandForOneValue() {
+        SlotVersions versions = new SlotVersions();
+        versions.wrote("a", 1, 10, 0);
+        versions.wrote("b", 2, 11, versions.highest());
+        versions.wrote("b", 3, 13, 10);
+        versions.wrote("a", 4, 12, 11); // both were under way
+        versions.read("a", 1, 10, 0);
+        breaks(() -> versions.wrote("a", 5, 13, versions.highest()));
+        breaks(() -> versions.read("a", 1, 10, versions.highest("a")));
+        breaks(() -> versions.read("a", 6, 12, 0));
+        breaks(() -> versions.read("a", 4, 20, 0));
+    }
+
+    @Test
+    void eachTurnOfALimitIsGrantedOnce() {
+        RateLimitHistory allowance = new RateLimitHistory();
+        long first = allowance.ask();
+        allowance.answered(2, allowance.ask()); // both were under way
+        allowance.answered(1, first);
+        long before = allowance.ask();
+        breaks(() -> allowance.answered(2, 0));
+        breaks(() -> allowance.answered(4, before));
+        allowance.refused();
+        breaks(() -> allowance.answered(3, before));
+        breaks(() -> allowance.answered(0, allowance.ask()));
+    }
+
+    @Test
+    void aLockHasOneHolderAtATime() {
+        LockHistory lock = new LockHistory();
+        lock.taken("first", 0, seconds(1), seconds(3), 10);
+        breaks(() -> lock.taken("second", seconds(2), seconds(2.5), seconds(4.5), 11));
+        lock.taken("first", seconds(1.5), seconds(2), seconds(4), 12);
+        breaks(() -> lock.taken("second", seconds(3), seconds(3.5), seconds(5.5), 13));
+        lock.released("first", seconds(2.5));
+        lock.taken("second", seconds(2.4), seconds(2.6), seconds(4.6), 14);
+        lock.used("second", seconds(3), 14);
+        breaks(() -> lock.used("first", seconds(3), 12));
+        breaks(() -> lock.taken("third", seconds(5), seconds(5.1), seconds(7.1), 13));
+    }
+
+    @Test
+    void keysLiveAsLongAsTheyShould() {
+        ExpiringKey key = new ExpiringKey("key", 0, seconds(1));
+        breaks(() -> new ExpiringKey("early", 0, seconds(1)).seen(false, seconds(0.4), seconds(0.45)));
+        for (int millis = 40; millis <= 1_240; millis += 50) {
+            assertTrue(key.seen(true, seconds(millis / 1e3), seconds(millis / 1e3 + 0.01)));
+        }
+        breaks(() -> key.seen(true, seconds(1.3), seconds(1.31)));
+        ExpiringKey other = new ExpiringKey("other", 0, seconds(1));
+        assertTrue(other.seen(true, seconds(1.2), seconds(1.21)));
+        assertTrue(other.seen(true, seconds(2), seconds(2.01)), "nobody may have led meanwhile");
+        assertTrue(other.seen(false, seconds(2.1), seconds(2.11)));
+        breaks(() -> other.seen(true, seconds(2.12), seconds(2.13)));
+    }
+
+    @Test
+    void plainWritesAreThereOrWait() {
+        assertEquals(Fate.THERE, PlainWrites.fate(OK, false));
+        assertEquals(Fate.ABSENT, PlainWrites.fate(OK, true));
+        assertEquals(Fate.ABSENT, PlainWrites.fate(error("UNAVAILABLE"), false));
+        assertEquals(Fate.THERE, PlainWrites.fate(error("UNAVAILABLE"), true));
+        assertEquals(Fate.SOON_THERE, PlainWrites.fate(new Answer(202, null), false));
+        assertEquals(Fate.UNKNOWN, PlainWrites.fate(error(KnownErrors.UNKNOWN), true));
+        assertTrue(Fate.SOON_THERE.holds(true) && Fate.SOON_ABSENT.holds(false) && Fate.UNKNOWN.holds(false));
+        assertFalse(Fate.THERE.holds(false) || Fate.ABSENT.holds(true) || Fate.SOON_ABSENT.holds(true));
+        assertFalse(Fate.THERE.mayWait() || Fate.ABSENT.mayWait());
+    }
+
+    @Test
+    void onlyItsOwnRefusalExcusesAHandOff() {
+        Map<String, Fate> told = Map.of("put", Fate.SOON_THERE, "delete", Fate.SOON_ABSENT);
+        Set<String> unchanged = Set.of("delete");
+        assertEquals(Map.of(), PlainWrites.wrong(told, Set.of("put"), refused()));
+        assertEquals(Map.of(), PlainWrites.wrong(told, unchanged, refused("put", "delete")));
+        assertEquals(told, PlainWrites.wrong(told, unchanged, refused("old", "older")));
+        Map<String, Fate> acknowledged = Map.of("put", Fate.THERE);
+        assertEquals(acknowledged, PlainWrites.wrong(acknowledged, Set.of(), refused("put")));
+        Map<String, Boolean> overtaken = Map.of("late", true, "perhaps-applied", false);
+        assertEquals(Set.of(), PlainWrites.unlisted(overtaken, refused("late")));
+        assertEquals(Set.of("late"), PlainWrites.unlisted(overtaken, refused("old")));
+    }
+
+    private static Supplier<Predicate<String>> refused(String... keys) {
+        return () -> Set.of(keys)::contains;
+    }
+
+    @Test
+    void pagesOfAListHaveEachKeyOnceAndInOrder() {
+        NavigableSet<String> found = new TreeSet<>();
+        PlainWrites.addPage(text("[{\"key\":\"a\"},{\"key\":\"c\"}]"), found);
+        PlainWrites.addPage(text("[{\"key\":\"d\"}]"), found);
+        breaks(() -> PlainWrites.addPage(text("[{\"key\":\"d\"}]"), found));
+        breaks(() -> PlainWrites.addPage(text("[{\"key\":\"b\"}]"), found));
+        breaks(() -> PlainWrites.addPage(text("[{\"key\":\"f\"},{\"key\":\"e\"}]"), found));
+    }
+
+    @Test
+    void aReplicaIsComparedOnlyWhereAnotherHasTheSameData() {
+        assertEquals(Set.of(0, 1, 2), ReplicaComparison.equal(1, Map.of(0, "7 aa", 1, "7 aa", 2, "8 aa")));
+        assertEquals(Set.of(0, 1), ReplicaComparison.equal(1, Map.of(0, "7 aa", 1, "7 aa", 2, "6 bb")));
+        assertEquals(Set.of(), ReplicaComparison.equal(1, Map.of(0, "7 aa", 1, "8 bb", 2, "9 cc")));
+        breaks(() -> ReplicaComparison.equal(1, Map.of(0, "7 aa", 1, "7 aa", 2, "7 bb")));
+    }
+
+    @Test
+    void aBackupHasWhatWasAcknowledgedAndWholeTransactions() {
+        assertEquals(List.of(), violationsOfBackup("1", "1"));
+        assertEquals(List.of(), violationsOfBackup("2", "2"));
+        assertFalse(violationsOfBackup("0", "0").isEmpty());
+        assertFalse(violationsOfBackup("3", "3").isEmpty());
+        breaks(() -> violationsOfBackup("1", "2"));
+        Map<String, Value> backup = Map.of("old", value("1"));
+        ClusterBackup.requireAll(Set.of("old"), backup::get);
+        breaks(() -> ClusterBackup.requireAll(Set.of("old", "older"), backup::get));
+    }
+
+    @Test
+    void keysThatHaveExpiredAreInNoLaterList() {
+        ExpiringKey.requireGone(Set.of("gone"), Set.of("alive"));
+        breaks(() -> ExpiringKey.requireGone(Set.of("gone"), Set.of("alive", "gone")));
+    }
+
+    /** A pair of keys is given 1 before a backup, 2 while it is made, and 3 after it. */
+    private static List<String> violationsOfBackup(String first, String second) {
+        KeyHistory history = new KeyHistory("pair");
+        for (int value = 1; value <= 3; value++) {
+            history.add(new Operation(Kind.WRITE, 0, value, 10L * value, 10L * value + 1, "client", false));
+        }
+        Map<String, Value> backup = Map.of("{pair}a", value(first), "{pair}b", value(second));
+        ClusterBackup.addTo(List.of(history), backup::get, 15, 25);
+        return history.violations();
+    }
+
+    private static Value value(String text) {
+        return Value.of(text.getBytes(ISO_8859_1), null, 0, Value.NEVER, 0);
+    }
+
+    @Test
+    void repeatedRequestsAreAnsweredAlike() {
+        Request request = Request.http("PUT", "key", "value", "Idempotency-Key: 1");
+        RepeatedRequests.judge(request, version(5), version(5), false);
+        RepeatedRequests.judge(request, version(5), error("IDEMPOTENCY_KEY_REUSED"), true);
+        breaks(() -> RepeatedRequests.judge(request, version(5), version(6), false));
+        breaks(() -> RepeatedRequests.judge(request, version(5), new Answer(412, null), false));
+        breaks(() -> RepeatedRequests.judge(request, version(5), version(5), true));
+    }
+
+    @Test
+    void aPipelineIsReadInItsOrder() {
+        Answer nothing = new Answer(404, null);
+        Pipeline.judge(List.of(OK, text("1"), OK, text("2"), OK, nothing), "1", "2");
+        Pipeline.judge(List.of(OK, text("1"), error("UNAVAILABLE"), text("1"), OK, nothing), "1", "2");
+        breaks(() -> Pipeline.judge(List.of(OK, nothing, OK, text("2"), OK, nothing), "1", "2"));
+        breaks(() -> Pipeline.judge(List.of(OK, text("2"), OK, text("2"), OK, nothing), "1", "2"));
+        breaks(() -> Pipeline.judge(List.of(OK, text("1"), OK, text("2"), OK, text("2")), "1", "2"));
+    }
+
+    @Test
+    void answersComeInTime() {
+        ResponseTimeMonitor watch = new ResponseTimeMonitor(0, new InetSocketAddress(0));
+        Request request = Request.http("GET", "key", "");
+        Request atAll = Request.http("PUT", "key", "", "X-Consistency-Level: all");
+        long start = System.nanoTime();
+        for (int i = 0; i < 600; i++) {
+            watch.heard(start + seconds(i / 10.0));
+        }
+        watch.judge(request, OK, start, start + seconds(20));
+        watch.judge(atAll, OK, start, start + seconds(40));
+        watch.judge(request, error("UNAVAILABLE"), start, start + seconds(10));
+        breaks(() -> watch.judge(request, OK, start, start + seconds(24)));
+        breaks(() -> watch.judge(request, null, start, start + seconds(24)));
+        breaks(() -> watch.judge(atAll, OK, start, start + seconds(44)));
+        breaks(() -> watch.judge(request, error("UNAVAILABLE"), start, start + seconds(14)));
+        watch.heard(start + seconds(90)); // it was asleep for half a minute
+        watch.judge(request, OK, start + seconds(50), start + seconds(95));
+        breaks(() -> watch.judge(request, OK, start + seconds(20), start + seconds(91)));
+    }
+
+    @Test
+    void answersToWritesAreTakenAtTheirWord() {
+        Operation replace = new Operation(Kind.REPLACE, 1, 2, 10, KeyHistory.NEVER, "client", false);
+        Operation change = new Operation(Kind.CHANGE, 0, 2, 10, KeyHistory.NEVER, "client", false);
+        Operation write = new Operation(Kind.WRITE, 0, 2, 10, KeyHistory.NEVER, "client", false);
+        assertEquals(20, KeyWriter.ended(replace, OK, 20).end());
+        assertEquals(20, KeyWriter.ended(write, error(KnownErrors.UNKNOWN), 20).doubted());
+        assertEquals(null, KeyWriter.ended(write, error(KnownErrors.CROSS_SLOT), 20));
+        assertEquals(
+                Kind.MISMATCH,
+                KeyWriter.ended(replace, new Answer(412, null), 20).kind());
+        assertEquals(
+                new Operation(Kind.READ, 0, KeyHistory.ABSENT, 10, 20, "client", false),
+                KeyWriter.ended(change, new Answer(404, null), 20));
+        breaks(() -> KeyWriter.ended(write, new Answer(412, null), 20));
+    }
+
+    /** Each error that clients take is in the tables of the pages, and no other is taken. */
+    @Test
+    void errorsAreThoseOfThePages() throws IOException {
+        String http = Files.readString(Path.of("docs/SERVER.md"));
+        KnownErrors.HTTP.forEach((status, codes) -> codes.forEach(code -> assertTrue(
+                http.lines().anyMatch(line -> line.startsWith("| " + status + " |") && line.contains("`" + code + "`")),
+                status + " " + code)));
+        String redis = Files.readString(Path.of("docs/REDIS.md"));
+        KnownErrors.REDIS
+                .keySet()
+                .forEach(word -> assertTrue(
+                        redis.lines().anyMatch(line -> line.startsWith("| `-") && line.contains("`" + word + "`")),
+                        word));
+        assertEquals(KnownErrors.UNKNOWN, KnownErrors.ofHttp(409, "409 {\"error\":\"OUTCOME_UNKNOWN\"}"));
+        assertDoesNotThrow(() -> KnownErrors.ofRedis("-TRYAGAIN later"));
+        breaks(() -> KnownErrors.ofHttp(500, "500 {\"error\":\"INTERNAL_ERROR\"}"));
+        breaks(() -> KnownErrors.ofHttp(503, "503 {\"error\":\"CROSS_SLOT\"}"));
+        breaks(() -> KnownErrors.ofRedis("-ERR internal error"));
+    }
+}

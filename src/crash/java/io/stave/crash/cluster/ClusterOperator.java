@@ -1,0 +1,308 @@
+package io.stave.crash.cluster;
+
+import io.stave.crash.cluster.TestCluster.Deed;
+import io.stave.crash.support.Jvm;
+import io.stave.server.cluster.ClusterClient;
+import io.stave.server.cluster.node.NodeDirectory;
+import io.stave.server.service.MemberState;
+import io.stave.server.service.ServiceException;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.SplittableRandom;
+import java.util.concurrent.Callable;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import java.util.stream.IntStream;
+import org.jspecify.annotations.Nullable;
+
+/** Does to a {@link TestCluster} what whoever runs a cluster does with {@code stave cluster}. */
+final class ClusterOperator {
+
+    private static final int MOST_SHARDS = 5;
+
+    /** Those that come and go. */
+    private static final List<Integer> MORE =
+            IntStream.range(TestCluster.NODES, TestCluster.MOST_NODES).boxed().toList();
+
+    private final TestCluster cluster;
+    private volatile CompletableFuture<?> begun = CompletableFuture.completedFuture(null);
+    private volatile String awaited = "";
+
+    ClusterOperator(TestCluster cluster) {
+        this.cluster = cluster;
+    }
+
+    /** Begins something that may take a while, unless something else is under way. */
+    void begin(Procedure.Action action) {
+        if (isIdle()) {
+            CompletableFuture<Void> done = new CompletableFuture<>();
+            begun = done;
+            Thread thread = new Thread(
+                    () -> {
+                        try {
+                            new Procedure.Run(TestCluster.NOBODY, TestCluster.NOBODY, action).finish(cluster);
+                            done.complete(null);
+                        } catch (Throwable e) {
+                            done.completeExceptionally(e);
+                        }
+                    },
+                    "operator");
+            thread.start();
+        }
+    }
+
+    /**
+     * Whether nothing is under way.
+     *
+     * @throws java.util.concurrent.CompletionException if it could not be done
+     */
+    boolean isIdle() {
+        if (begun.isDone()) {
+            begun.join();
+        }
+        return begun.isDone();
+    }
+
+    /** Waits until that is so. */
+    void finish() {
+        begun.join();
+    }
+
+    /** What is waited for and how the cluster is, for whoever has to find out why it has stalled. */
+    String sees() {
+        List<String> lines = new ArrayList<>();
+        lines.add(begun.isDone() ? "the operator is idle" : "the operator waits for " + awaited);
+        cluster.members().forEach(node -> lines.add("node " + node + (cluster.isReady(node) ? "" : " not") + " ready"));
+        try (ClusterClient client = cluster.client(TestCluster.NOBODY)) {
+            client.members().forEach(member -> lines.add(member.toString()));
+            client.shards().forEach(shard -> lines.add(shard.toString()));
+        } catch (IOException | ServiceException e) {
+            lines.add("the cluster does not say how it is: " + e.getMessage());
+        }
+        return String.join("\n", lines) + "\n";
+    }
+
+    /** The first node that is no member, or {@link TestCluster#NOBODY}. */
+    int spare() {
+        return IntStream.range(0, TestCluster.MOST_NODES)
+                .filter(node -> !cluster.members().contains(node))
+                .findFirst()
+                .orElse(TestCluster.NOBODY);
+    }
+
+    int anyMember(SplittableRandom random) {
+        List<Integer> all = List.copyOf(cluster.members());
+        return all.get(random.nextInt(all.size()));
+    }
+
+    /** A member that is not the given node, by any number. */
+    int other(int node, int which) {
+        List<Integer> others =
+                cluster.members().stream().filter(one -> one != node).toList();
+        return others.get(which % others.size());
+    }
+
+    /** Whether a node can be removed now. One that has lost something would join again by itself. */
+    boolean mayLeave(int node) {
+        return isIdle() && cluster.members().contains(node) && node != cluster.spoilt();
+    }
+
+    /** In how many shards the data lies. */
+    int shards() throws IOException {
+        try (ClusterClient client = cluster.client(TestCluster.NOBODY)) {
+            return client.shards().size();
+        }
+    }
+
+    /** Has the data spread over some shards more, unless there are many; does not wait for that. */
+    void divideFurther(int more) throws IOException {
+        ask(Math.min(MOST_SHARDS, Math.max(1, shards()) + more));
+    }
+
+    /** Likewise over so many, and waits until they have it. */
+    void divide(int count) throws IOException, InterruptedException {
+        ask(count);
+        await(count + " shards", () -> shards() >= count);
+    }
+
+    private void ask(int count) throws IOException {
+        try (ClusterClient client = cluster.client(TestCluster.NOBODY)) {
+            cluster.did(Deed.DIVIDE);
+            client.divide(count);
+        }
+    }
+
+    /**
+     * Has a node join, and waits until it is a member.
+     *
+     * @param replaced the node whose place it takes, by its address; empty if none
+     */
+    void join(int which, String replaced) throws InterruptedException {
+        TestNode node = cluster.node(which);
+        node.replaces = replaced;
+        cluster.add(which);
+        await("node " + which + " as a member", () -> {
+            cluster.startAgain(which);
+            return cluster.isReady(which);
+        });
+        node.replaces = "";
+    }
+
+    /** Has more nodes join, and clients use them; does not wait for that. */
+    void grow() throws IOException {
+        for (int node : MORE) {
+            cluster.add(node);
+            cluster.start(node);
+        }
+    }
+
+    /** Has those leave again; does not wait for that, for they first give their shards to others. */
+    void shrink() throws IOException {
+        try (ClusterClient client = cluster.client(TestCluster.NOBODY)) {
+            for (int node : MORE) {
+                boolean unused = client.remove(cluster.name(node));
+            }
+        }
+    }
+
+    /** Waits until they have left, and ends them. */
+    void awaitShrunk() throws IOException, InterruptedException {
+        for (int node : MORE) {
+            remove(node);
+        }
+        for (int node : MORE) {
+            retire(node);
+        }
+    }
+
+    /** Removes a node from the cluster; waits until that is done. */
+    void remove(int which) throws InterruptedException {
+        String name = cluster.name(which);
+        cluster.did(Deed.REMOVE);
+        await("that node " + which + " is removed", () -> {
+            try (ClusterClient client = cluster.client(which)) {
+                return client.hasLeft(name) || client.remove(name);
+            }
+        });
+    }
+
+    /** Has a node take the place of another one, and ends that one. */
+    void replace(int old, int next) throws IOException, InterruptedException {
+        join(next, cluster.name(old));
+        awaitLeft(old);
+        retire(old);
+    }
+
+    /** Waits until a node is no member, which others see to. */
+    private void awaitLeft(int which) throws InterruptedException {
+        await("that node " + which + " leaves", () -> {
+            try (ClusterClient client = cluster.client(which)) {
+                return client.hasLeft(cluster.name(which));
+            }
+        });
+    }
+
+    /** Ends a node that is no member any more, and deletes all that it has. */
+    void retire(int which) throws IOException, InterruptedException {
+        cluster.forget(which);
+        cluster.kill(which);
+        cluster.wipe(which);
+        cluster.node(which).isLost = false;
+        cluster.node(which).isLeaving = false;
+    }
+
+    /** Stops a node as it is asked to, and starts it again. */
+    void restart(int which) throws IOException, InterruptedException {
+        TestNode node = cluster.node(which);
+        Jvm last = node.runs() ? node.process : null;
+        if (last != null) {
+            last.terminate();
+        }
+        await("the end of node " + which, () -> last == null || !last.isAlive());
+        join(which, "");
+    }
+
+    /** Starts a node that has forgotten something, and waits until it is a member under another name. */
+    void rejoin(int which) throws IOException, InterruptedException {
+        TestNode node = cluster.node(which);
+        String before = node.name();
+        await("node " + which + " as a new member", () -> {
+            cluster.tend(which);
+            return !node.name().equals(before) && cluster.isReady(which);
+        });
+    }
+
+    /** Has the cluster go on with a node that is left alone. */
+    void recover(int which) throws InterruptedException {
+        await("that node " + which + " goes on alone", () -> {
+            if (!cluster.node(which).isAlive() && !cluster.node(which).isLost) {
+                cluster.start(which);
+            }
+            try (ClusterClient client = new ClusterClient(cluster.node(which).data())) {
+                List<MemberState> members = client.members();
+                if (members.size() == 1 && members.get(0).leads()) {
+                    return true;
+                }
+                var unused = client.recover(true); // refused for some seconds, in which a leader might come
+                return false;
+            }
+        });
+    }
+
+    /**
+     * Founds another cluster on a node that is no member, and waits until that answers.
+     *
+     * @param backups of the first cluster, with whose data the other one begins; null for none
+     */
+    void found(int which, @Nullable Path backups) throws InterruptedException {
+        TestNode node = cluster.node(which);
+        String data = node.data().toString();
+        await("a cluster on node " + which, () -> {
+            if (!NodeDirectory.isNode(node.data())) {
+                if (backups != null) {
+                    int unused = cluster.run(which, "backup", "restore", backups.toString(), "--data", data);
+                }
+                int unused = cluster.run(
+                        which, "cluster", "create", "--data", data, "--cluster-address", cluster.name(which));
+            } else if (!node.isAlive() && !node.isLost) {
+                cluster.start(which);
+            }
+            return cluster.isReady(which)
+                    && (backups == null || cluster.probes.showsWitness(which) && cluster.probes.hasRestored(which));
+        });
+    }
+
+    /** Adds a backup of the cluster to some in a directory, by a command that runs where a node is not running. */
+    void backUp(int which, Path backups) throws InterruptedException {
+        await("a backup in " + backups, () -> {
+            Path member = cluster.node(cluster.members().first()).data();
+            return cluster.run(which, "backup", "create", backups.toString(), "--data", member.toString()) == 0;
+        });
+    }
+
+    /** Waits for something that is tried again if it fails. */
+    private void await(String what, Callable<Boolean> condition) throws InterruptedException {
+        long start = System.nanoTime();
+        String why = "";
+        awaited = what;
+        while (true) {
+            try {
+                if (condition.call()) {
+                    return;
+                }
+            } catch (InterruptedException e) {
+                throw e;
+            } catch (IOException | ServiceException e) {
+                why = ", for " + e.getMessage();
+            } catch (Exception e) {
+                throw new AssertionError(what, e);
+            }
+            if (cluster.isOverdue(start)) {
+                throw new AssertionError("in vain waited for " + what + why + "\n" + sees() + cluster.output());
+            }
+            TimeUnit.MILLISECONDS.sleep(100);
+        }
+    }
+}

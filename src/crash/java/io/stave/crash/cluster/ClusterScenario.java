@@ -1,0 +1,193 @@
+package io.stave.crash.cluster;
+
+import io.stave.crash.byteman.Rules;
+import io.stave.crash.support.Namespace;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.EnumMap;
+import java.util.EnumSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.SplittableRandom;
+import java.util.concurrent.TimeUnit;
+
+/**
+ * Has clients read and write in a cluster, lets one thing after another go wrong, and judges what they were answered.
+ * Runs in a {@link Namespace#MACHINE}, or without one and then with fewer faults.
+ */
+public final class ClusterScenario {
+
+    /** Exit code if a write was lost, or an answer was wrong. */
+    static final int CONVICTED = 3;
+
+    private static final String ANY = "any";
+    private static final int MOST_WRITES = 300;
+    private static final int LONGEST_MILLIS = 1_500;
+    private static final int WARM_UP_SECONDS = 30;
+    private static final int FAULTS_BETWEEN_REPORTS = 5;
+
+    /** After these another node has to lead. */
+    private static final Set<ClusterFault> FAILOVERS =
+            EnumSet.of(ClusterFault.KILL_LEADER, ClusterFault.PAUSE_LEADER, ClusterFault.CUT_OFF_LEADER);
+
+    /** Users are promised five seconds, but all nodes and clients share this machine. */
+    private static final long LONGEST_FAILOVER_NANOS = TimeUnit.SECONDS.toNanos(30);
+
+    private final Map<String, String> settings;
+    private final long seed;
+    private final SplittableRandom random;
+    private final Map<ClusterFault, Integer> faults = new EnumMap<>(ClusterFault.class);
+    private long longestGap;
+
+    private ClusterScenario(String[] arguments) {
+        this.settings = Scenarios.settings(arguments);
+        this.seed = Long.parseLong(settings.get("seed"));
+        this.random = new SplittableRandom(seed);
+    }
+
+    /**
+     * Arguments, each as {@code name=value}: {@code directory}, {@code seed}, {@code isolated}, {@code faults} by their
+     * names or {@code any}, {@code minutes}, {@code rules}, how those of {@code cluster.btm} begin that the nodes obey,
+     * {@code release}, the class path of an earlier release that the nodes begin with, and {@code steady}, at which
+     * part of its speed the cluster is used by a {@link SteadyLoad} beside; then a fault comes each minute, and the
+     * nodes obey no rules, which would slow them down.
+     */
+    public static void main(String[] arguments) throws Exception {
+        ClusterScenario trial = new ClusterScenario(arguments);
+        int exit = 1;
+        try {
+            exit = trial.run();
+        } catch (Throwable e) {
+            e.printStackTrace(System.out);
+        }
+        System.exit(exit);
+    }
+
+    private int run() throws Exception {
+        boolean isolated = Boolean.parseBoolean(settings.get("isolated"));
+        Path directory = Path.of(settings.get("directory"));
+        List<String> options = new ArrayList<>(List.of("-Xmx128m"));
+        double steady = Double.parseDouble(settings.getOrDefault("steady", "0"));
+        String rules = settings.getOrDefault("rules", "fault");
+        if (steady > 0) {
+            options.addAll(List.of("-Xmx512m", "-XX:TieredStopAtLevel=4")); // as servers run
+        } else {
+            options.addAll(Rules.options(Rules.CLUSTER, rules, 1, directory));
+        }
+        String release = settings.getOrDefault("release", System.getProperty("java.class.path"));
+        try (TestCluster cluster = new TestCluster(directory, isolated, options, release);
+                ClusterClients clients = new ClusterClients(cluster, release, random.split());
+                SteadyLoad load = new SteadyLoad(cluster.http().subList(0, TestCluster.NODES))) {
+            cluster.found(false);
+            cluster.clients(clients);
+            clients.start();
+            ClusterChecker judge = new ClusterChecker(clients);
+            try {
+                cluster.awaitWrite();
+                if (steady > 0) {
+                    clients.slowDown();
+                    System.out.printf("%.0f requests a second%n", load.begin(steady, WARM_UP_SECONDS));
+                }
+                spoil(cluster, clients, load, judge, chosen(isolated));
+                if (steady > 0) {
+                    System.out.print(load.report());
+                    System.out.printf("%.0f requests a second at most%n", load.most(WARM_UP_SECONDS));
+                }
+                load.close();
+                clients.close();
+                if (judge.isContent()) {
+                    judge.judge(cluster.members(), clients.all());
+                    ReplicaComparison.run(cluster);
+                }
+            } catch (AssertionError | IOException e) {
+                System.out.println(cluster.output());
+                report(cluster, judge);
+                throw e;
+            }
+            report(cluster, judge);
+            if (rules.startsWith("bug") && !cluster.fired(rules)) {
+                throw new AssertionError("the rule has not struck: " + rules);
+            }
+            return judge.isContent() ? 0 : CONVICTED;
+        }
+    }
+
+    /** The faults that were asked for, but for those that cannot be had. */
+    private List<ClusterFault> chosen(boolean isolated) {
+        String names = settings.getOrDefault("faults", ANY);
+        List<ClusterFault> chosen = new ArrayList<>(
+                names.equals(ANY)
+                        ? List.of(ClusterFault.values())
+                        : Arrays.stream(names.split(","))
+                                .map(ClusterFault::valueOf)
+                                .toList());
+        if (!isolated && chosen.removeIf(fault -> fault.needsMachines)) {
+            System.out.println("Without namespaces, which take root, there are left: " + chosen);
+        }
+        return chosen;
+    }
+
+    /** Has all of them happen in their order; for some minutes, again and again in any order. */
+    private void spoil(
+            TestCluster cluster,
+            ClusterClients clients,
+            SteadyLoad load,
+            ClusterChecker judge,
+            List<ClusterFault> chosen)
+            throws Exception {
+        int minutes = Integer.parseInt(settings.getOrDefault("minutes", "0"));
+        long end = System.nanoTime() + TimeUnit.MINUTES.toNanos(minutes);
+        List<ClusterFault> left = new ArrayList<>(chosen);
+        for (int i = 0; judge.isContent(); i++) {
+            if (left.isEmpty()) {
+                left.addAll(chosen);
+            }
+            if (minutes == 0 ? i == chosen.size() : System.nanoTime() > end) {
+                break;
+            }
+            ClusterFault fault = left.remove(minutes == 0 ? 0 : random.nextInt(left.size()));
+            cluster.awaitWrites(random.nextInt(MOST_WRITES)); // that there is something to lose
+            load.trouble();
+            long start = System.nanoTime();
+            faults.merge(fault, 1, Integer::sum);
+            System.out.printf("%4d %-24s ", i, fault);
+            System.out.flush();
+            fault.strike(cluster, random.split());
+            long struck = System.nanoTime();
+            long gap = 0;
+            if (fault.writesGoOn) {
+                cluster.awaitWrite();
+                gap = System.nanoTime() - struck;
+                longestGap = fault == ClusterFault.KILL_LEADER ? Math.max(longestGap, gap) : longestGap;
+                if (FAILOVERS.contains(fault) && gap > LONGEST_FAILOVER_NANOS) {
+                    throw new AssertionError("no write was acknowledged for " + gap / 1_000_000 + " ms");
+                }
+                cluster.awaitWrites(random.nextInt(MOST_WRITES));
+            } else {
+                TimeUnit.MILLISECONDS.sleep(random.nextInt(LONGEST_MILLIS)); // for clients to run into it
+            }
+            cluster.heal();
+            cluster.awaitMembers();
+            cluster.awaitWrite();
+            long healed = System.nanoTime();
+            judge.judge(cluster.members(), clients.turn());
+            load.heal();
+            System.out.printf(
+                    "write after %5d ms, healed after %5d ms, judged in %4d ms%n",
+                    gap / 1_000_000, (healed - start) / 1_000_000, (System.nanoTime() - healed) / 1_000_000);
+            load.awaitMinute(start);
+            if ((i + 1) % FAULTS_BETWEEN_REPORTS == 0) {
+                System.out.print(load.report());
+            }
+        }
+    }
+
+    private void report(TestCluster cluster, ClusterChecker judge) {
+        System.out.println(judge.report());
+        System.out.println("FailureScenario: " + faults + "; " + cluster.deeds() + "; at most " + longestGap / 1_000_000
+                + " ms without an acknowledged write after a kill of the leader. Seed " + seed);
+    }
+}

@@ -1,0 +1,149 @@
+package io.stave.crash.cluster;
+
+import io.stave.crash.check.LockHistory;
+import io.stave.crash.support.ServerConnection;
+import io.stave.crash.support.ServerConnection.Answer;
+import io.stave.crash.support.ServerConnection.Request;
+import java.io.IOException;
+import java.util.List;
+import java.util.Set;
+import java.util.SplittableRandom;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
+import java.util.function.LongUnaryOperator;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A key that one client has written with an expiry: it has to be there until then, not much longer, and never again.
+ * Time in which no node leads the key's shard, or writes are held up, may come on top, and lies between two answers
+ * about the key.
+ */
+final class ExpiringKey {
+
+    /** So much later a key may go. */
+    private static final long LATE_NANOS = TimeUnit.MILLISECONDS.toNanos(250);
+
+    /** The time of a log stops when a write has waited for so long. Else answers come more often than this. */
+    private static final long SILENCE_NANOS = TimeUnit.MILLISECONDS.toNanos(90);
+
+    /** So often it is looked for when it has gone. */
+    private static final int LOOKS_AFTER = 5;
+
+    private final String key;
+    private final long earliest;
+    private long latest;
+    private long answered;
+    private int gone;
+
+    /**
+     * Creates it.
+     *
+     * @param end when its write was answered
+     * @param life in nanoseconds
+     */
+    ExpiringKey(String key, long end, long life) {
+        this.key = key;
+        this.earliest = end + life - LockHistory.NOTICED_NANOS;
+        this.latest = end + life + LATE_NANOS;
+        this.answered = end;
+    }
+
+    /**
+     * Judges an answer about it.
+     *
+     * @return whether it is still of interest
+     */
+    boolean seen(boolean isThere, long start, long end) {
+        if (end - answered > SILENCE_NANOS) {
+            latest += end - answered;
+        }
+        answered = end;
+        if (!isThere && end < earliest) {
+            throw new AssertionError(key + " has expired " + (earliest - end) / 1_000_000 + " ms too early, or more");
+        }
+        if (isThere && gone > 0) {
+            throw new AssertionError(key + " is back after its end");
+        }
+        if (isThere && start > latest) {
+            throw new AssertionError(key + " is there " + (start - latest) / 1_000_000 + " ms after its end, or more");
+        }
+        gone += isThere ? 0 : 1;
+        return gone < LOOKS_AFTER;
+    }
+
+    /** Judges a list that was made after some keys were found gone. */
+    static void requireGone(Set<String> expired, Set<String> listed) {
+        List<String> back = listed.stream().filter(expired::contains).toList();
+        if (!back.isEmpty()) {
+            throw new AssertionError(back + " are back after their end");
+        }
+    }
+
+    /** Writes such keys, one after the other, and looks at them. */
+    static final class Writer implements ClientWorkload {
+
+        /** One call in so many writes a key, and then one in so many reads it. */
+        private static final int WRITTEN = 20;
+
+        private static final int READ = 5;
+
+        private final String prefix;
+        private final Consumer<String> expired;
+        private final LongUnaryOperator lifeBegins;
+        private int count;
+        private @Nullable ExpiringKey key;
+
+        /**
+         * Creates it.
+         *
+         * @param prefix nobody else uses keys that begin like this
+         * @param expired hears of each key that was found gone
+         * @param lifeBegins from when a lifetime counts, given when its write was asked for
+         */
+        Writer(String prefix, Consumer<String> expired, LongUnaryOperator lifeBegins) {
+            this.lifeBegins = lifeBegins;
+            this.prefix = prefix;
+            this.expired = expired;
+        }
+
+        @Override
+        public boolean run(Connections at, SplittableRandom random) throws IOException {
+            ExpiringKey now = key;
+            if (now == null) {
+                return random.nextInt(WRITTEN) > 0 || write(at, random);
+            }
+            if (random.nextInt(READ) > 0) {
+                return true;
+            }
+            key = null; // unless it is still of interest
+            ServerConnection server = random.nextBoolean() ? at.web() : at.redis();
+            long start = System.nanoTime();
+            Answer answer = server.call(server.get(now.key));
+            if (!answer.isDone() || now.seen(!answer.isNothing(), start, System.nanoTime())) {
+                key = now;
+            }
+            if (answer.isNothing()) {
+                expired.accept(now.key);
+            }
+            return !answer.isRefused();
+        }
+
+        private boolean write(Connections at, SplittableRandom random) throws IOException {
+            String name = prefix + count++;
+            int millis = random.nextInt(1_200, 4_000);
+            int seconds = random.nextInt(1, 4);
+            long start = System.nanoTime();
+            Answer answer;
+            if (random.nextBoolean()) {
+                answer = at.redis().call("SET " + name + " value PX " + millis);
+            } else {
+                answer = at.web().call(Request.http("PUT", name + "?ttl=" + seconds, "value"));
+                millis = seconds * 1_000;
+            }
+            if (answer.isDone()) {
+                key = new ExpiringKey(name, lifeBegins.applyAsLong(start), TimeUnit.MILLISECONDS.toNanos(millis));
+            }
+            return !answer.isRefused();
+        }
+    }
+}

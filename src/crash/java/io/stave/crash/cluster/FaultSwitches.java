@@ -1,0 +1,79 @@
+package io.stave.crash.cluster;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
+
+/**
+ * How a test tells the rules of {@code cluster.btm} in a running node when to strike, and how hard: by files with a
+ * number. Public, for Byteman calls it.
+ */
+public final class FaultSwitches {
+
+    /** By how many milliseconds the clock is wrong. */
+    public static final String CLOCK = "clock";
+
+    /** By how many thousandths the clock runs too fast; at -1,000 it stands still. */
+    public static final String DRIFT = "drift";
+
+    /** Whether the disk says that it has forced something, and has not. */
+    public static final String LYING_DISK = "lying-disk";
+
+    /** How many milliseconds a force takes. */
+    public static final String SLOW_DISK = "slow-disk";
+
+    /** Whether the disk fails when it is forced. */
+    public static final String FAILING_DISK = "failing-disk";
+
+    /** How many milliseconds it takes from another node to this one and back; see {@link NetworkLatency}. */
+    public static final String DISTANCE = "distance";
+
+    /** Whether a snapshot is taken every few seconds. */
+    public static final String SNAPSHOTS = "snapshots";
+
+    static final List<String> NAMES = List.of(SNAPSHOTS, DISTANCE, CLOCK, DRIFT, LYING_DISK, SLOW_DISK, FAILING_DISK);
+
+    private static final Path DIRECTORY = Path.of(System.getProperty("stave.crash.switches", "no-switches"));
+
+    /** A file is not read again for so long: a node asks its clock many times for each request. */
+    private static final long GOOD_NANOS = 10_000_000;
+
+    private record Reading(int number, long at) {}
+
+    private static final Map<String, Reading> READINGS = new ConcurrentHashMap<>();
+
+    /** When the clock began to drift, or 0. */
+    private static volatile long began;
+
+    private FaultSwitches() {}
+
+    /** {@return what the clock says, which should say {@code millis}} */
+    public static long time(long millis) {
+        int drift = number(DRIFT);
+        long since = drift == 0 ? 0 : began == 0 ? millis : began;
+        began = since;
+        return millis + (millis - since) * drift / 1_000 + number(CLOCK);
+    }
+
+    /** {@return the number in a file, or 0 if there is no such file} */
+    public static int number(String name) {
+        Reading last = READINGS.get(name);
+        if (last == null || System.nanoTime() - last.at > GOOD_NANOS) {
+            last = new Reading(read(name), System.nanoTime());
+            READINGS.put(name, last);
+        }
+        return last.number;
+    }
+
+    private static int read(String name) {
+        try {
+            Path file = DIRECTORY.resolve(name);
+            return Files.exists(file) ? Integer.parseInt(Files.readString(file)) : 0;
+        } catch (IOException | NumberFormatException e) {
+            return 0; // it is being written or deleted
+        }
+    }
+}

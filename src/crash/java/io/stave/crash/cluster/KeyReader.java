@@ -1,0 +1,172 @@
+package io.stave.crash.cluster;
+
+import io.stave.crash.check.KeyHistory;
+import io.stave.crash.check.KeyHistory.Kind;
+import io.stave.crash.check.KeyHistory.Operation;
+import io.stave.crash.check.SlotVersions;
+import io.stave.crash.cluster.ClientWorkload.Connections;
+import io.stave.crash.support.ServerConnection;
+import io.stave.crash.support.ServerConnection.Answer;
+import io.stave.crash.support.ServerConnection.Request;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.SplittableRandom;
+import java.util.concurrent.TimeUnit;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
+
+/** Reads keys whose histories are kept, in all ways that there are, and notes what it was shown. */
+final class KeyReader {
+
+    /** What the header says of a lag is taken to be right to a quarter of a second. */
+    private static final int LAG_DIFFERS_MILLIS = 250;
+
+    private static final Pattern LISTED = Pattern.compile("\"key\":\"([^\"]*)\"");
+
+    /** What a key had, and its version; 0 if nobody has told it. */
+    record Found(long value, long version) {}
+
+    private final ClusterClients clients;
+    private final String name;
+
+    /** Whether these are the reads after everything else. */
+    private final boolean last;
+
+    KeyReader(ClusterClients clients, String name, boolean last) {
+        this.clients = clients;
+        this.name = name;
+        this.last = last;
+    }
+
+    /** The two keys that are written together, if a history is about such: of one slot, or of two. */
+    static List<String> halves(String key) {
+        return key.contains("pair")
+                ? List.of("{" + key + "}a", "{" + key + "}b")
+                : key.contains("span") ? List.of(key + "-a", key + "-b") : List.of();
+    }
+
+    private void add(KeyHistory history, Kind kind, long expected, long value, long start, int node) {
+        clients.reads.incrementAndGet();
+        history.add(new Operation(kind, expected, value, start, System.nanoTime(), name + " at " + node, last));
+    }
+
+    /** Reads a key, or both of two; returns null if that was refused. */
+    @Nullable
+    Found read(KeyHistory history, ServerConnection server, ServerConnection redis, int node) throws IOException {
+        List<String> halves = halves(history.key());
+        if (halves.isEmpty()) {
+            return readOne(history, history.key(), server, node);
+        }
+        long start = System.nanoTime();
+        Answer both = redis.call("MGET " + String.join(" ", halves));
+        if (both.isCrossSlot()) {
+            Found first = readOne(history, halves.get(0), server, node);
+            return first == null ? null : readOne(history, halves.get(1), server, node);
+        } else if (!both.isDone()) {
+            return null;
+        }
+        long value = both.elements().get(0).number();
+        long other = both.elements().get(1).number();
+        if (value != other) {
+            throw new AssertionError("half of a transaction is there: " + value + " and " + other);
+        }
+        add(history, Kind.READ, 0, value, start, node);
+        return new Found(value, 0);
+    }
+
+    /** Reads a key, which may be one of two. */
+    @Nullable
+    Found readOne(KeyHistory history, String key, ServerConnection server, int node) throws IOException {
+        SlotVersions versions = clients.versions(history.key());
+        long before = versions.highest(history.key());
+        long start = System.nanoTime();
+        Answer answer = server.call(server.get(key));
+        if (!answer.isDone()) {
+            return null;
+        }
+        Found found = found(history, answer);
+        add(history, Kind.READ, 0, found.value, start, node);
+        if (found.version != 0) {
+            versions.read(history.key(), found.value, found.version, before);
+        }
+        return found;
+    }
+
+    private static Found found(KeyHistory history, Answer answer) {
+        boolean isNumber =
+                history.key().contains("count") || !halves(history.key()).isEmpty();
+        long value = answer.value() == null
+                ? KeyHistory.ABSENT
+                : isNumber ? answer.number() : ScenarioValues.value(answer.value());
+        return new Found(value, answer.version());
+    }
+
+    /**
+     * Reads what the node has, which may be as old as it says.
+     *
+     * @param least a version of the key that the node has, or a later one; 0 if nobody has said so
+     */
+    boolean readOld(KeyHistory history, ServerConnection web, int node, long least) throws IOException {
+        List<String> halves = halves(history.key());
+        long start = System.nanoTime();
+        Answer answer =
+                web.call(Request.http("GET", halves.isEmpty() ? history.key() : halves.get(0), "", PlainWrites.ONE));
+        if (answer.isDone()) {
+            long lag = Long.parseLong(answer.headers().get("stave-lag")) + 1;
+            long oldest = clients.isLagWhole()
+                    ? start - TimeUnit.MILLISECONDS.toNanos(lag + LAG_DIFFERS_MILLIS)
+                    : clients.beginning();
+            Found found = found(history, answer);
+            add(history, Kind.OLD_READ, 0, found.value, oldest, node);
+            if (found.version != 0) {
+                long known = clients.keepsItsReplicas(node) ? least : 0;
+                clients.versions(history.key()).read(history.key(), found.value, found.version, known);
+            }
+        }
+        return !answer.isRefused();
+    }
+
+    /** Reads over a connection that says {@code READONLY}: the value may be any that there was. */
+    boolean readOnly(KeyHistory history, ServerConnection redis, int node) throws IOException {
+        Answer unused = redis.call("READONLY");
+        Answer answer = redis.call("GET " + history.key());
+        if (answer.isDone()) {
+            add(history, Kind.OLD_READ, 0, found(history, answer).value, clients.beginning(), node);
+        }
+        return !redis.call("READWRITE").isRefused() && !answer.isRefused();
+    }
+
+    /** Lists a few keys: each is there if it was so when the walk came by. */
+    boolean list(List<KeyHistory> histories, String prefix, Connections at, SplittableRandom random)
+            throws IOException {
+        long start = System.nanoTime();
+        List<String> names = new ArrayList<>();
+        if (random.nextBoolean()) {
+            Answer answer = at.redis().call("SCAN 0 MATCH " + prefix + "* COUNT 100");
+            if (!answer.isDone()) {
+                return !answer.isRefused();
+            }
+            answer.elements().get(1).elements().forEach(name -> names.add(name.text()));
+        } else {
+            Answer answer = at.web()
+                    .call(new Request("GET /api/v1/keys?prefix=" + prefix + " HTTP/1.1\r\nHost: localhost\r\n\r\n"));
+            if (!answer.isDone()) {
+                return !answer.isRefused();
+            }
+            Matcher name = LISTED.matcher(answer.text());
+            while (name.find()) {
+                names.add(name.group(1));
+            }
+        }
+        if (!names.equals(names.stream().distinct().sorted().toList())) {
+            throw new AssertionError("a list is not in order: " + names);
+        }
+        for (KeyHistory history : histories) {
+            boolean isThere = names.contains(history.key());
+            add(history, isThere ? Kind.MISMATCH : Kind.READ, KeyHistory.ABSENT, KeyHistory.ABSENT, start, at.node());
+        }
+        return true;
+    }
+}

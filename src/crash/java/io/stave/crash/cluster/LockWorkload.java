@@ -1,0 +1,154 @@
+package io.stave.crash.cluster;
+
+import io.stave.crash.check.LockHistory;
+import io.stave.crash.support.ServerConnection;
+import io.stave.crash.support.ServerConnection.Answer;
+import io.stave.crash.support.ServerConnection.Request;
+import java.io.IOException;
+import java.util.SplittableRandom;
+import java.util.concurrent.TimeUnit;
+import java.util.function.LongUnaryOperator;
+import org.jspecify.annotations.Nullable;
+
+/** Takes a lock as the page about clusters shows it, works under it, extends and releases it, or lets it expire. */
+final class LockWorkload implements ClientWorkload {
+
+    /** One call in so many tries to take the lock, and one in so many does something with it. */
+    private static final int TAKEN = 40;
+
+    private static final int USED = 10;
+
+    private static final int LIFE_SECONDS = 2;
+    private static final long LIFE_NANOS = TimeUnit.SECONDS.toNanos(LIFE_SECONDS);
+
+    /** As libraries for Redis release a lock; nil if it is somebody else's. */
+    private static final String RELEASE =
+            "if redis.call('get', KEYS[1]) == ARGV[1] then return redis.call('del', KEYS[1]) end";
+
+    /** The lock that this client has; the version is 0 if it was taken over the Redis protocol. */
+    private record Held(String by, long version, long until) {}
+
+    private final String key;
+    private final LockHistory history;
+    private final String name;
+    private final boolean scripts;
+    private final LongUnaryOperator lifeBegins;
+    private int count;
+    private @Nullable Held held;
+
+    /**
+     * Creates it.
+     *
+     * @param key of the lock, with braces
+     * @param name of the client
+     * @param scripts whether the nodes run scripts
+     * @param lifeBegins from when a lifetime counts, given when its write was asked for
+     */
+    LockWorkload(String key, LockHistory history, String name, boolean scripts, LongUnaryOperator lifeBegins) {
+        this.lifeBegins = lifeBegins;
+        this.scripts = scripts;
+        this.key = key;
+        this.history = history;
+        this.name = name;
+    }
+
+    @Override
+    public boolean run(Connections at, SplittableRandom random) throws IOException {
+        Held now = held;
+        if (now != null && System.nanoTime() > now.until) {
+            held = null;
+        } else if (now == null) {
+            return random.nextInt(TAKEN) > 0 || take(at, random.nextBoolean());
+        } else if (random.nextInt(USED) == 0) {
+            held = null; // unless it is extended
+            return switch (now.version == 0 ? 0 : random.nextInt(4)) {
+                case 0, 1 -> release(at, now);
+                case 2 -> extend(at.web(), now);
+                default -> write(at.web(), now);
+            };
+        }
+        return true;
+    }
+
+    private boolean take(Connections at, boolean overHttp) throws IOException {
+        String by = name + " for the " + ++count + ". time, at " + at.node();
+        long start = System.nanoTime();
+        Answer answer = overHttp
+                ? at.web().call(put(by, "If-None-Match: *"))
+                : at.redis().call("SET " + key + " " + token(by) + " NX PX " + LIFE_SECONDS * 1_000);
+        if (answer.status() == 200) {
+            hold(by, answer.version(), start);
+        }
+        return !answer.isRefused();
+    }
+
+    private static String token(String by) {
+        return by.replace(' ', '-');
+    }
+
+    private Request put(String by, String condition) {
+        return Request.http("PUT", key + "?ttl=" + LIFE_SECONDS, token(by), condition);
+    }
+
+    private void hold(String by, long version, long asked) {
+        long until = lifeBegins.applyAsLong(asked) + LIFE_NANOS;
+        held = new Held(by, version, until);
+        history.taken(by, asked, System.nanoTime(), until, version);
+    }
+
+    private boolean extend(ServerConnection web, Held now) throws IOException {
+        long start = System.nanoTime();
+        Answer answer = web.call(put(now.by, "If-Match: \"" + now.version + "\""));
+        requireHeld(answer, now);
+        if (answer.status() == 200) {
+            hold(now.by, answer.version(), start);
+        }
+        return !answer.isRefused();
+    }
+
+    /** Writes something only if the lock is still there. */
+    private boolean write(ServerConnection web, Held now) throws IOException {
+        long start = System.nanoTime();
+        Answer answer = web.call(Request.batch("{\"op\":\"check\",\"key\":\"" + key + "\",\"if\":" + now.version
+                + "},{\"op\":\"put\",\"key\":\"" + key + "work\",\"value\":\"" + now.by + "\"}"));
+        requireHeld(answer, now);
+        if (answer.status() == 200) {
+            history.used(now.by, start, now.version);
+            held = now;
+        }
+        return !answer.isRefused();
+    }
+
+    private boolean release(Connections at, Held now) throws IOException {
+        history.released(now.by, System.nanoTime());
+        if (now.version != 0) {
+            Answer answer = at.web().call(Request.http("DELETE", key, "", "If-Match: \"" + now.version + "\""));
+            requireHeld(answer, now);
+            return !answer.isRefused();
+        }
+        if (scripts && count % 2 == 0) {
+            Answer answer = at.redis().call("EVAL \"" + RELEASE + "\" 1 " + key + " " + token(now.by));
+            requireHeld(answer, now);
+            return !answer.isRefused();
+        }
+        Answer watched = at.redis().call("WATCH " + key);
+        Answer found = at.redis().call("GET " + key);
+        if (watched.isRefused() || found.isRefused()) {
+            return false;
+        }
+        if (!found.text().equals(token(now.by))) {
+            requireHeld(new Answer(404, null), now);
+            return !at.redis().call("UNWATCH").isRefused();
+        }
+        Answer answer = at.redis().transaction(new Request("DEL " + key + "\r\n"));
+        requireHeld(answer, now);
+        return !answer.isRefused();
+    }
+
+    private void requireHeld(Answer answer, Held now) {
+        long left = now.until - System.nanoTime();
+        if ((answer.isUnmet() || answer.isNothing()) && left > LockHistory.NOTICED_NANOS) {
+            throw new AssertionError(now.by + " has lost " + key + " " + left / 1_000_000 + " ms too early, or more");
+        }
+    }
+}

@@ -1,0 +1,129 @@
+package io.stave.crash.cluster;
+
+import static org.junit.jupiter.api.Assertions.assertDoesNotThrow;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
+
+import io.stave.mutation.SeededBugs;
+import java.io.File;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.Iterator;
+import java.util.List;
+import java.util.Objects;
+import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.MethodSource;
+
+/**
+ * Commands, not a part of the build: {@code mvn verify -Dcampaign=NemesisCampaign#nothing*}. A cluster to which
+ * everything happens at once, from a seed; and one that something happens to at each step of each procedure.
+ * {@code -Dstave.crash.minutes=} says for how long, {@code -Dstave.crash.seed=} repeats one as far as threads allow,
+ * {@code -Dstave.crash.schedule=} plays what an earlier run has printed, and {@code -Dstave.crash.release=} names the
+ * jar of an earlier release that the nodes begin with.
+ */
+class NemesisCampaign {
+
+    /** A bug that shows in no trial within this time counts as not found. */
+    private static final int MINUTES_FOR_BUG = 90;
+
+    private static final int MINUTES_TO_SHORTEN = 20;
+
+    private final long seed = Long.getLong("stave.crash.seed", System.nanoTime());
+    private final int minutes = Integer.getInteger("stave.crash.minutes", 60);
+    private final String release = System.getProperty("stave.crash.release");
+
+    @BeforeAll
+    static void needMachines() throws Exception {
+        String obstacle = Scenarios.obstacle();
+        assumeTrue(obstacle == null, () -> "SKIPPED: a cluster to which everything happens, for " + obstacle);
+    }
+
+    @Test
+    void nothingIsLostWhateverHappensAtOnce() throws Exception {
+        String given = System.getProperty("stave.crash.schedule");
+        String found = given != null ? play(given) : run(NemesisScenario.class, false, minutes, firstRelease());
+        if (!found.isEmpty()) {
+            throw new AssertionError("wrong, after this or a part of it: " + shorten(Schedule.foundIn(found)));
+        }
+    }
+
+    private String play(String schedule) throws Exception {
+        return run(NemesisScenario.class, false, 0, "schedule=" + schedule, firstRelease());
+    }
+
+    private String firstRelease() {
+        return "release=" + Objects.requireNonNullElse(release, System.getProperty("java.class.path"));
+    }
+
+    private Schedule shorten(Schedule found) {
+        long end = System.nanoTime() + TimeUnit.MINUTES.toNanos(MINUTES_TO_SHORTEN);
+        return found.shortened(part -> System.nanoTime() < end
+                && !assertDoesNotThrow(() -> play(part.toString())).isEmpty());
+    }
+
+    /** Procedures and the shards that a cluster begins with: with several, replicas move. */
+    static List<String> procedures() {
+        return List.of(
+                "procedures=FOUND,JOIN,REMOVE,REPLACE,RESTART,PUT_BACK,RECOVER",
+                "procedures=JOIN,REMOVE,REPLACE,RESTART,PUT_BACK,RECOVER shards=3",
+                "procedures=DIVIDE");
+    }
+
+    @ParameterizedTest
+    @MethodSource("procedures")
+    void eachStepOfEachProcedureMayBeInterrupted(String procedures) throws Exception {
+        assertEquals("", run(ProcedureScenario.class, false, minutes, procedures.split(" ")));
+    }
+
+    @Test
+    void eachStepOfAnUpgradeMayBeInterrupted() throws Exception {
+        assumeTrue(release != null, "SKIPPED: upgrades, for -Dstave.crash.release names no jar of an earlier release");
+        assertEquals("", run(ProcedureScenario.class, false, minutes, "procedures=UPGRADE", "release=" + release));
+    }
+
+    /** Those that no simulation finds, or all whose names contain {@code -Dstave.crash.bug=}. */
+    static List<String> bugs() {
+        String chosen = System.getProperty("stave.crash.bug");
+        return chosen == null
+                ? SeededBugs.beyondSimulations()
+                : SeededBugs.names().stream()
+                        .filter(name -> name.contains(chosen))
+                        .toList();
+    }
+
+    /** Bugs that somebody chose who did not know the schedules. */
+    @ParameterizedTest
+    @MethodSource("bugs")
+    void aSeededBugIsFound(String bug, @TempDir Path classes) throws Exception {
+        SeededBugs.compile(bug, classes);
+        boolean isFound = finds(NemesisScenario.class, classes);
+        for (Iterator<String> next = procedures().iterator(); !isFound && next.hasNext(); ) {
+            isFound = finds(ProcedureScenario.class, classes, next.next().split(" "));
+        }
+        assertTrue(isFound, bug);
+    }
+
+    /** A trial also fails on a machine that is too busy, so it has to pass for as long without the bug. */
+    private boolean finds(Class<?> trial, Path bug, String... settings) throws Exception {
+        List<String> seeded = new ArrayList<>(List.of(settings));
+        seeded.add("release=" + bug + File.pathSeparator + System.getProperty("java.class.path"));
+        long start = System.nanoTime();
+        if (run(trial, true, MINUTES_FOR_BUG, seeded.toArray(String[]::new)).isEmpty()) {
+            return false;
+        }
+        int taken = 1 + (int) TimeUnit.NANOSECONDS.toMinutes(System.nanoTime() - start);
+        assertEquals("", run(trial, false, taken, settings), "without the bug");
+        return true;
+    }
+
+    private String run(Class<?> trial, boolean isWanted, int longest, String... settings) throws Exception {
+        List<String> all = new ArrayList<>(List.of("seed=" + seed, "minutes=" + longest));
+        all.addAll(List.of(settings));
+        return Scenarios.run(trial, true, isWanted, longest, all);
+    }
+}

@@ -1,0 +1,142 @@
+package io.stave.crash.cluster;
+
+import io.stave.crash.byteman.Rules;
+import io.stave.crash.cluster.TestCluster.Deed;
+import io.stave.crash.support.Namespace;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.EnumMap;
+import java.util.List;
+import java.util.Map;
+import java.util.SplittableRandom;
+import java.util.concurrent.TimeUnit;
+
+/**
+ * Has clients use a cluster while everything goes wrong at once, as random {@link Schedule}s have it. After each round
+ * all is well again, and what the clients were answered is judged. Runs in a {@link Namespace#MACHINE}.
+ */
+public final class NemesisScenario {
+
+    /** Printed before a schedule that has found something. */
+    static final String FOUND = "FOUND BY ";
+
+    private static final int LENGTH = 30;
+
+    /** Then another one is founded: shards and upgrades cannot be undone. */
+    private static final int ROUNDS_OF_A_CLUSTER = 8;
+
+    /** By then nearly all nodes are upgraded. */
+    private static final int ROUNDS_OF_AN_UPGRADE = 2;
+
+    private final Map<String, String> settings;
+    private final String release;
+    private final boolean upgrades;
+    private final Map<Deed, Integer> deeds = new EnumMap<>(Deed.class);
+    private final long end;
+
+    /** What has happened to the present cluster. */
+    private Schedule schedule;
+
+    private int clusters;
+    private int rounds;
+    private long writes;
+    private long reads;
+
+    private NemesisScenario(String[] arguments) {
+        this.settings = Scenarios.settings(arguments);
+        this.release = settings.getOrDefault("release", System.getProperty("java.class.path"));
+        this.upgrades = TestCluster.isOld(release);
+        this.end = System.nanoTime() + TimeUnit.MINUTES.toNanos(Long.parseLong(settings.get("minutes")));
+    }
+
+    /**
+     * Arguments, each as {@code name=value}: {@code directory}, {@code seed}, {@code minutes}, perhaps one
+     * {@code schedule} to be played, and {@code release}, the class path that the nodes run, if it is another one.
+     */
+    public static void main(String[] arguments) {
+        int exit = 1;
+        try {
+            exit = new NemesisScenario(arguments).run();
+        } catch (Throwable e) {
+            e.printStackTrace(System.out);
+        }
+        System.exit(exit);
+    }
+
+    private int run() throws Exception {
+        Path directory = Path.of(settings.get("directory"));
+        SplittableRandom random = new SplittableRandom(Long.parseLong(settings.get("seed")));
+        String given = settings.get("schedule");
+        List<String> rules = Rules.options(Rules.CLUSTER, "fault", 1, directory);
+        boolean survived;
+        do {
+            schedule = given != null
+                    ? Schedule.parse(given)
+                    : upgrades ? new Schedule(0, 0, List.of()) : Schedule.founding(random);
+            Path place = directory.resolve("cluster-" + rounds);
+            try (CheckedCluster judged =
+                    new CheckedCluster(place, rules, release, schedule.clock(), schedule.drift(), random.split())) {
+                survived = judged.survives(() -> {
+                    if (given != null ? playGiven(judged) : playRandom(judged, random)) {
+                        backUp(judged.cluster);
+                    }
+                });
+                judged.cluster.deeds().forEach((deed, times) -> deeds.merge(deed, times, Integer::sum));
+                writes += judged.clients.writes.get();
+                reads += judged.clients.reads.get();
+            }
+        } while (survived && given == null && System.nanoTime() < end);
+        System.out.println("In all " + rounds + " rounds, " + writes + " writes, " + reads + " reads: " + deeds);
+        if (!survived) {
+            System.out.println(FOUND + schedule);
+        }
+        return survived ? 0 : ClusterScenario.CONVICTED;
+    }
+
+    private boolean playGiven(CheckedCluster judged) throws IOException, InterruptedException {
+        for (Schedule round : schedule.rounds()) {
+            if (!play(judged, round)) {
+                return false;
+            }
+        }
+        return true;
+    }
+
+    private boolean playRandom(CheckedCluster judged, SplittableRandom random)
+            throws IOException, InterruptedException {
+        // Shards stay, so nearly all rounds would have them.
+        boolean mayDivide = clusters++ % 2 == 1;
+        do {
+            schedule = schedule.withRound(random.split(), LENGTH, mayDivide, upgrades);
+            if (!play(judged, schedule.lastRound())) {
+                return false;
+            }
+        } while (schedule.rounds().size() < (upgrades ? ROUNDS_OF_AN_UPGRADE : ROUNDS_OF_A_CLUSTER)
+                && System.nanoTime() < end);
+        return true;
+    }
+
+    /** Returns whether nothing was wrong. */
+    private boolean play(CheckedCluster judged, Schedule round) throws IOException, InterruptedException {
+        System.out.println(round);
+        round.play(judged.cluster, judged.clients);
+        rounds++;
+        return judged.judge();
+    }
+
+    /** FailureScenario may prevent the backups of a schedule, but nothing excuses a healed cluster. */
+    private static void backUp(TestCluster cluster) throws IOException, InterruptedException {
+        long begun = System.nanoTime();
+        int before = backups(cluster);
+        while (backups(cluster) == before) {
+            if (cluster.isOverdue(begun)) {
+                throw new AssertionError("a cluster in which all is well makes no backup");
+            }
+            cluster.backUp(cluster.members().first());
+        }
+    }
+
+    private static int backups(TestCluster cluster) {
+        return cluster.deeds().getOrDefault(Deed.BACKUP, 0) + cluster.deeds().getOrDefault(Deed.BACKUP_OF_SHARDS, 0);
+    }
+}

@@ -1,0 +1,30 @@
+package io.stave.crash.cluster;
+
+import com.alipay.sofa.jraft.rpc.RpcContext;
+import java.util.concurrent.Executors;
+import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.TimeUnit;
+
+/** Has the answers of a node come as over a long line, for {@code steps.btm}. Public, for Byteman calls it. */
+public final class NetworkLatency {
+
+    private static final String THREAD = "long-line";
+
+    private static final ScheduledExecutorService LINE = Executors.newSingleThreadScheduledExecutor(task -> {
+        Thread thread = new Thread(task, THREAD);
+        thread.setDaemon(true);
+        return thread;
+    });
+
+    private NetworkLatency() {}
+
+    /** {@return whether an answer is sent later, and so not now} */
+    public static boolean sendsLater(RpcContext request, Object answer) {
+        int millis = FaultSwitches.number(FaultSwitches.DISTANCE);
+        if (millis == 0 || Thread.currentThread().getName().equals(THREAD)) {
+            return false;
+        }
+        var unused = LINE.schedule(() -> request.sendResponse(answer), millis, TimeUnit.MILLISECONDS);
+        return true;
+    }
+}

@@ -1,0 +1,53 @@
+package io.stave.crash.cluster;
+
+import io.stave.crash.support.ServerConnection.Answer;
+import io.stave.crash.support.ServerConnection.Request;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.SplittableRandom;
+
+/** Sends several commands at once: each read sees the writes before it, and none behind it. */
+final class Pipeline implements ClientWorkload {
+
+    /** One call in so many sends them. */
+    private static final int SENT = 100;
+
+    private final String key;
+    private int count;
+
+    /** Creates it; nobody else uses the key. */
+    Pipeline(String key) {
+        this.key = key;
+    }
+
+    @Override
+    public boolean run(Connections at, SplittableRandom random) throws IOException {
+        if (random.nextInt(SENT) > 0) {
+            return true;
+        }
+        String first = String.valueOf(++count);
+        String second = String.valueOf(++count);
+        List<Answer> answers = new ArrayList<>();
+        answers.add(at.redis()
+                .call(new Request("SET " + key + " " + first + "\r\nGET " + key + "\r\nSET " + key + " " + second
+                        + "\r\nGET " + key + "\r\nDEL " + key + "\r\nGET " + key + "\r\n")));
+        while (answers.size() < 6) {
+            answers.add(at.redis().read());
+        }
+        judge(answers, first, second);
+        return answers.stream().noneMatch(Answer::isRefused);
+    }
+
+    /** Judges the answers to: set the first value, get, set the second, get, delete, get. */
+    static void judge(List<Answer> answers, String first, String second) {
+        if (answers.stream().allMatch(Answer::isDone)) { // else nobody knows what was there
+            List<String> read = List.of(
+                    answers.get(1).text(), answers.get(3).text(), answers.get(5).text());
+            if (!read.equals(List.of(first, second, ""))) {
+                throw new AssertionError("a pipeline has set " + first + " and " + second + " and deleted it, and read "
+                        + read + " behind each");
+            }
+        }
+    }
+}

@@ -1,0 +1,34 @@
+package io.stave.crash.cluster;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
+
+import io.stave.crash.support.Jvm;
+import io.stave.crash.support.Namespace;
+import io.stave.crash.support.Scratch;
+import java.time.Duration;
+import java.util.List;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+
+/** What {@code src/main/package/kubernetes} runs, with what Kubernetes does to its pods. */
+class PodsCrashIT {
+
+    @Test
+    @Tag("long")
+    void aServerBecomesAClusterWhichOutlivesItsAddressesAndDisks() throws Exception {
+        String obstacle = Namespace.obstacle(List.of("ip", "tc", "nsenter", "bash"));
+        assumeTrue(obstacle == null, "SKIPPED: " + obstacle);
+        Scratch scratch = Scratch.create("pods");
+        try (Jvm trial = Jvm.start(
+                Namespace.MACHINE,
+                PodsScenario.class,
+                List.of(),
+                List.of(scratch.path().toString()))) {
+            int exit = trial.join(Duration.ofMinutes(20));
+            System.out.println(trial.output());
+            assertEquals(0, exit, () -> "evidence in " + scratch.path());
+            scratch.delete();
+        }
+    }
+}

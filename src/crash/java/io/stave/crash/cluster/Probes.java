@@ -1,0 +1,195 @@
+package io.stave.crash.cluster;
+
+import io.stave.crash.support.ServerConnection;
+import io.stave.crash.support.ServerConnection.Answer;
+import io.stave.crash.support.ServerConnection.Request;
+import io.stave.server.cluster.ClusterClient;
+import io.stave.server.cluster.node.HandOffStore.Item;
+import io.stave.server.service.ServiceException;
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Function;
+import java.util.function.IntPredicate;
+import java.util.function.Predicate;
+import java.util.regex.Pattern;
+import java.util.stream.IntStream;
+
+/**
+ * Asks the nodes of a {@link TestCluster} whether they do their work. Clients go where they are answered, and so would
+ * not notice a node or a shard that is stuck.
+ */
+final class Probes {
+
+    /** Enough for some of them to lie in each shard. */
+    private static final int KEYS = 16;
+
+    private static final int PATIENCE_MILLIS = 2_000;
+
+    /** A node names no more of the writes that came too late. */
+    private static final int MOST_LISTED = 1_000;
+
+    /** A value that is written once, and that disks may damage. */
+    private static final String WITNESS = "witness";
+
+    static final byte[] WITNESS_VALUE = "what no disk may change unnoticed".getBytes(StandardCharsets.US_ASCII);
+
+    /** In the status of a node, which names itself before the others. */
+    private static final Pattern NOTHING_WAITS = Pattern.compile("\"cluster\":\\[\\{[^}]*\"hand_offs\":0");
+
+    private static final Answer NONE = new Answer(503, null);
+
+    private static final Pattern VERSION = Pattern.compile("\"version\":(\\d+)");
+
+    private final TestCluster cluster;
+    private volatile Set<String> witnesses = Set.of();
+    private String restored = "";
+
+    Probes(TestCluster cluster) {
+        this.cluster = cluster;
+    }
+
+    /** What a node answers to somebody with a token; a refusal if it does not. */
+    Answer ask(int node, String token, Request request) {
+        try (ServerConnection web = new ServerConnection(cluster.http().get(node), true, PATIENCE_MILLIS)) {
+            return web.logIn(token).call(request);
+        } catch (IOException e) {
+            return NONE;
+        }
+    }
+
+    private Answer ask(int node, Request request) {
+        return ask(node, cluster.token(), request);
+    }
+
+    /** Waits until each member but some has written and read in all shards. Who joins, has left or is lost need not. */
+    void awaitService(IntPredicate excused) throws InterruptedException {
+        Set<Integer> done = new HashSet<>();
+        awaitEach(excused, node -> done.contains(node) || serves(node) && done.add(node));
+    }
+
+    /** Waits until none of them keeps a write at {@code one} that a leader has yet to get. */
+    void awaitDelivery(IntPredicate excused) throws InterruptedException {
+        Request status = new Request("GET /api/v1/status HTTP/1.1\r\nHost: localhost\r\n\r\n");
+        awaitEach(
+                excused, node -> NOTHING_WAITS.matcher(ask(node, status).text()).find());
+    }
+
+    private void awaitEach(IntPredicate excused, IntPredicate condition) throws InterruptedException {
+        cluster.await(() -> {
+            int[] asked = cluster.members().stream()
+                    .mapToInt(node -> node)
+                    .filter(node -> !excused.test(node) && !cluster.node(node).isLost)
+                    .toArray();
+            IntStream.of(asked).forEach(cluster::startAgain);
+            return IntStream.of(asked).allMatch(node -> !cluster.node(node).isMember() || condition.test(node));
+        });
+    }
+
+    private boolean serves(int node) {
+        return answersAll(node, key -> Request.http("PUT", key, "value"))
+                && answersAll(node, key -> Request.http("GET", key, ""));
+    }
+
+    /** Asks about all keys at once, so that it takes no longer than a client would wait. */
+    private boolean answersAll(int node, Function<String, Request> request) {
+        List<CompletableFuture<Answer>> answers = IntStream.range(0, KEYS)
+                .mapToObj(key -> CompletableFuture.supplyAsync(
+                        () -> ask(node, request.apply("probe-" + key)), task -> new Thread(task, "probe").start()))
+                .toList();
+        return answers.stream()
+                        .map(CompletableFuture::join)
+                        .filter(answer -> answer.status() == 200)
+                        .count()
+                == KEYS;
+    }
+
+    /** Whether a node takes a write of a key by itself, for it reaches no leader. */
+    boolean handsOff(int node, String key) {
+        return ask(node, Request.http("PUT", key, "value", PlainWrites.ONE)).isHandedOff();
+    }
+
+    /** The keys for which the members that answer list a write that came too late; any key if a list is cut short. */
+    Predicate<String> refusedHandOffs() {
+        Set<String> keys = new HashSet<>();
+        try (ClusterClient client = cluster.client(TestCluster.NOBODY)) {
+            for (int node : cluster.members()) {
+                List<Item> items = client.handOffs(cluster.name(node));
+                if (items.size() >= MOST_LISTED) {
+                    return key -> true;
+                }
+                items.forEach(item -> keys.add(new String(item.write().key().bytes(), StandardCharsets.UTF_8)));
+            }
+        } catch (IOException | ServiceException e) {
+            // Whoever misses a key asks again.
+        }
+        return keys::contains;
+    }
+
+    /** Waits until all replicas have what was written so far. */
+    void awaitEqual() throws InterruptedException {
+        cluster.await(() -> answersAll(
+                cluster.members().first(), key -> Request.http("PUT", key, "value", "X-Consistency-Level: all")));
+    }
+
+    void putWitness() throws InterruptedException {
+        cluster.await(() -> ask(cluster.members().first(), Request.http("PUT", WITNESS, WITNESS_VALUE))
+                .isDone());
+        witnesses = Set.of(WITNESS);
+    }
+
+    /** The key of the witness, if that was written. */
+    Set<String> witnesses() {
+        return witnesses;
+    }
+
+    /**
+     * Judges a node that was founded with a backup: it has the same keys and versions as the first one that was, which
+     * nothing has disturbed, and its own versions are higher. Returns whether it has answered.
+     */
+    boolean hasRestored(int node) {
+        Answer list =
+                ask(node, new Request("GET /api/v1/keys?values=true&prefix=g HTTP/1.1\r\nHost: localhost\r\n\r\n"));
+        Answer put = ask(node, Request.http("PUT", "after-restore", "value"));
+        if (list.status() != 200 || put.status() != 200) {
+            return false;
+        }
+        restored = restored.isEmpty() ? list.text() : restored;
+        if (!list.text().equals(restored)) {
+            throw new AssertionError("one backup was restored as " + restored + ", and as " + list.text());
+        }
+        long highest = VERSION.matcher(restored)
+                .results()
+                .mapToLong(found -> Long.parseLong(found.group(1)))
+                .max()
+                .orElseThrow(() -> new AssertionError("a backup has none of the clients' keys"));
+        if (put.version() <= highest) {
+            throw new AssertionError("version " + put.version() + " follows a backup that has " + highest);
+        }
+        return true;
+    }
+
+    boolean allShowWitness() {
+        return cluster.members().stream().allMatch(this::showsWitness);
+    }
+
+    /** Whether a node shows the witness from its own disk; it may refuse, but not show anything else. */
+    boolean showsWitness(int node) {
+        Answer answer;
+        try {
+            answer = ask(node, Request.http("GET", WITNESS, "", PlainWrites.ONE));
+        } catch (AssertionError e) {
+            if (node == cluster.spoilt() || String.valueOf(e.getMessage()).contains("DAMAGED")) {
+                return false; // also at a node that has asked the spoilt one
+            }
+            throw e;
+        }
+        if (answer.status() == 200 && !answer.text().equals(new String(WITNESS_VALUE, StandardCharsets.US_ASCII))) {
+            throw new AssertionError("node " + node + " shows a damaged value: " + answer.text());
+        }
+        return answer.status() == 200;
+    }
+}

@@ -1,0 +1,341 @@
+package io.stave.crash.cluster;
+
+import static io.stave.crash.cluster.TestCluster.NOBODY;
+import static java.util.stream.Collectors.counting;
+import static java.util.stream.Collectors.groupingBy;
+
+import io.stave.crash.byteman.Rules;
+import io.stave.crash.cluster.Procedure.Run;
+import io.stave.crash.cluster.StepMonitor.Held;
+import io.stave.crash.support.Namespace;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.Collections;
+import java.util.Comparator;
+import java.util.Deque;
+import java.util.EnumMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Random;
+import java.util.SplittableRandom;
+import java.util.TreeMap;
+import java.util.concurrent.TimeUnit;
+
+/**
+ * Changes a cluster while clients use it, and has something go wrong at each step of each {@link Procedure}: the node
+ * that comes to the step is held there, and it or another one is killed, paused, cut off or lost. Runs in a
+ * {@link Namespace#MACHINE}.
+ */
+public final class ProcedureScenario {
+
+    /** What is done to a node. */
+    private enum Damage {
+        KILL,
+        PAUSE,
+        CUT,
+        /** It never starts again; a new node gets its address. */
+        LOSS
+    }
+
+    /** To which node. */
+    private enum Victim {
+        /** The one that came to the step. */
+        HELD,
+        LEADER,
+        /** The one that the procedure is about. */
+        SUBJECT,
+        ANOTHER
+    }
+
+    /** One of all that is to be tried; the step was seen so many times at one node. */
+    private record Case(Procedure procedure, String step, long times, Victim victim, Damage damage) {
+        /** A founder is alone, and nothing survives the loss of the last node. */
+        boolean makesSense() {
+            return switch (procedure) {
+                case FOUND -> victim == Victim.HELD && damage == Damage.KILL;
+                case RECOVER -> damage != Damage.LOSS;
+                default -> true;
+            };
+        }
+    }
+
+    /** What has come of the cases of a procedure. */
+    private static final class Tally {
+        private int steps;
+        private int cases;
+        private int tried;
+        private int missed;
+        private long longestNanos;
+    }
+
+    private static final int MOST_TIMES = 3;
+    private static final int DISTANCE_MILLIS = 150;
+    private static final int LONGEST_HOLD_MILLIS = 300;
+    private static final int LONGEST_ABSENCE_MILLIS = 6_000;
+
+    /** Ten seconds are promised to users, but all nodes and clients share this machine. */
+    private static final long LONGEST_NANOS = TimeUnit.SECONDS.toNanos(30);
+
+    private final Map<String, String> settings;
+    private final SplittableRandom random;
+    private final long end;
+
+    /** Those whose steps are not known yet. */
+    private final Deque<Procedure> unknown = new ArrayDeque<>();
+
+    private final List<Case> cases = new ArrayList<>();
+    private final Map<Procedure, Tally> tallies = new EnumMap<>(Procedure.class);
+
+    private ProcedureScenario(String[] arguments) {
+        this.settings = Scenarios.settings(arguments);
+        this.random = new SplittableRandom(Long.parseLong(settings.get("seed")));
+        this.end = System.nanoTime() + TimeUnit.MINUTES.toNanos(Long.parseLong(settings.get("minutes")));
+        Arrays.stream(settings.get("procedures").split(","))
+                .map(Procedure::valueOf)
+                .forEach(unknown::add);
+    }
+
+    /**
+     * Arguments, each as {@code name=value}: {@code directory}, {@code seed}, {@code minutes}, {@code procedures} by
+     * their names, and with what a cluster begins: so many {@code shards}, and the class path {@code release}.
+     */
+    public static void main(String[] arguments) {
+        int exit = 1;
+        try {
+            exit = new ProcedureScenario(arguments).run();
+        } catch (Throwable e) {
+            e.printStackTrace(System.out);
+        }
+        System.exit(exit);
+    }
+
+    private int run() throws Exception {
+        Path directory = Path.of(settings.get("directory"));
+        List<String> rules = Rules.options(Rules.STEPS, "step", 1, directory);
+        String release = settings.getOrDefault("release", System.getProperty("java.class.path"));
+        boolean survived;
+        do {
+            try (CheckedCluster judged =
+                    new CheckedCluster(directory.resolve("cluster"), rules, release, 0, 0, random.split())) {
+                judged.clients.slowDown();
+                survived = judged.survives(() -> useUp(judged));
+            }
+        } while (survived && isUnfinished());
+        System.out.println("| Procedure | Steps | Cases | Tried | Step did not come | Longest wait |");
+        tallies.forEach((procedure, tally) -> System.out.printf(
+                "| %s | %d | %d | %d | %d | %.1f s |%n",
+                procedure, tally.steps, tally.cases, tally.tried, tally.missed, tally.longestNanos / 1e9));
+        return survived ? 0 : ClusterScenario.CONVICTED;
+    }
+
+    private boolean isUnfinished() {
+        return !(unknown.isEmpty() && cases.isEmpty()) && System.nanoTime() < end;
+    }
+
+    /** Goes on until something is wrong, or until the next procedure takes a new cluster. */
+    private void useUp(CheckedCluster judged) throws Exception {
+        TestCluster cluster = judged.cluster;
+        int shards = Integer.parseInt(settings.getOrDefault("shards", "1"));
+        if (shards > 1) {
+            cluster.operator.divide(shards);
+        }
+        for (boolean isNew = true; isUnfinished() && judged.judge(); isNew = false) {
+            Procedure procedure = unknown.isEmpty() ? next() : unknown.getFirst();
+            if (!procedure.isPossible(cluster)) {
+                if (isNew) {
+                    throw new IllegalArgumentException(procedure + " cannot be done with such a cluster");
+                }
+                return;
+            }
+            while (cluster.members().size() != procedure.nodes()) {
+                Procedure means = cluster.members().size() < procedure.nodes() ? Procedure.JOIN : Procedure.REMOVE;
+                means.begin(cluster, random).finish(cluster);
+            }
+            if (!unknown.isEmpty()) {
+                learn(cluster, unknown.removeFirst());
+            } else {
+                attempt(cluster, judged.clients, procedure);
+            }
+            cluster.heal();
+            cluster.probes.awaitService(node -> false);
+        }
+    }
+
+    private Run begin(TestCluster cluster, Procedure procedure, boolean isFar) throws Exception {
+        Run run = procedure.begin(cluster, random);
+        if (isFar) {
+            System.out.println(procedure + " among nodes that are far from each other");
+            for (int node = 0; node < TestCluster.MOST_NODES; node++) {
+                cluster.turnOn(node, FaultSwitches.DISTANCE, DISTANCE_MILLIS);
+            }
+        }
+        return run;
+    }
+
+    /** Does a procedure undisturbed to learn its steps, and combines them with all that may go wrong. */
+    private void learn(TestCluster cluster, Procedure procedure) throws Exception {
+        Map<String, Long> steps;
+        int times = 0;
+        do { // On a busy machine a node that starts may take the others for down, and ask for a restart later.
+            if (times++ == MOST_TIMES) {
+                throw new AssertionError("a node has to be helped, though nothing disturbs " + procedure);
+            }
+            cluster.heal();
+            Run run = begin(cluster, procedure, true);
+            cluster.steps.begin();
+            run.finish(cluster);
+            steps = cluster.steps.end();
+        } while (cluster.wasHelped());
+        System.out.println(procedure + ": " + steps);
+        int before = cases.size();
+        steps.forEach((step, seen) -> {
+            for (Victim victim : Victim.values()) {
+                for (Damage damage : Damage.values()) {
+                    cases.add(new Case(procedure, step, seen, victim, damage));
+                }
+            }
+        });
+        cases.removeIf(one -> !one.makesSense());
+        Collections.shuffle(cases, new Random(random.nextLong()));
+        Tally tally = tallies.computeIfAbsent(procedure, unused -> new Tally());
+        tally.steps = steps.size();
+        tally.cases = cases.size() - before;
+    }
+
+    /** The one of whose cases the greatest part is left, so that a run that ends early has been everywhere. */
+    private Procedure next() {
+        Map<Procedure, Long> left = cases.stream().collect(groupingBy(Case::procedure, counting()));
+        return Collections.max(
+                left.keySet(), Comparator.comparingDouble(one -> (double) left.get(one) / tallies.get(one).cases));
+    }
+
+    /** Its steps that were tried least, each with an occurrence. */
+    private Map<String, Integer> due(Procedure procedure) {
+        Map<String, List<Case>> left =
+                cases.stream().filter(one -> one.procedure == procedure).collect(groupingBy(Case::step));
+        int most = left.values().stream().mapToInt(List::size).max().orElse(0);
+        Map<String, Integer> due = new TreeMap<>();
+        left.forEach((step, itsCases) -> {
+            if (itsCases.size() == most) {
+                due.put(step, 1 + random.nextInt((int) Math.min(MOST_TIMES, itsCases.get(0).times)));
+            }
+        });
+        return due;
+    }
+
+    /**
+     * Does a procedure once. It takes much longer than an interruption, so later steps are interrupted too: at the same
+     * node, unless that is back.
+     */
+    private void attempt(TestCluster cluster, ClusterClients clients, Procedure procedure) throws Exception {
+        Run run = begin(cluster, procedure, random.nextInt(3) == 0);
+        int leader = cluster.leaderNow(cluster.operator.anyMember(random));
+        int another = random.nextInt(Integer.MAX_VALUE);
+        Map<String, Integer> due = due(procedure);
+        Tally tally = tallies.get(procedure);
+        int struck = NOBODY;
+        cluster.steps.hold(due);
+        cluster.operator.begin(run.action());
+        while (!cluster.operator.isIdle()) {
+            Held held = cluster.steps.held();
+            if (held == null) {
+                TimeUnit.MILLISECONDS.sleep(10);
+                continue;
+            }
+            Map<Victim, Integer> victims = Map.of(
+                    Victim.HELD, held.node(),
+                    Victim.LEADER, leader,
+                    Victim.SUBJECT, run.subject(),
+                    Victim.ANOTHER, another(cluster, held.node(), another));
+            int before = struck == NOBODY || cluster.isReady(struck) ? NOBODY : struck;
+            List<Case> possible = cases.stream()
+                    .filter(one -> one.procedure == procedure && one.step.equals(held.step()))
+                    .filter(one -> cluster.node(victims.get(one.victim)).isAlive())
+                    .filter(one -> before == NOBODY || victims.get(one.victim) == before)
+                    .toList();
+            if (possible.isEmpty()) {
+                cluster.steps.pass(held);
+                continue;
+            }
+            Case now = possible.get(random.nextInt(possible.size()));
+            cases.remove(now);
+            due.remove(now.step);
+            tally.tried++;
+            struck = victims.get(now.victim);
+            System.out.printf(
+                    "%tT %-8s %-28s node %d: %-5s of %-7s node %d",
+                    System.currentTimeMillis(), procedure, now.step, held.node(), now.damage, now.victim, struck);
+            System.out.flush();
+            clients.rest(false);
+            TimeUnit.MILLISECONDS.sleep(random.nextInt(LONGEST_HOLD_MILLIS)); // for requests to run into it
+            tally.longestNanos = Math.max(tally.longestNanos, interrupt(cluster, now, run, struck));
+            System.out.println();
+            clients.rest(true);
+            if (now.damage != Damage.LOSS) {
+                cluster.steps.hold(due);
+            }
+            cluster.repair();
+        }
+        cluster.steps.release();
+        if (struck == NOBODY) {
+            System.out.println(procedure + " did not come to " + due);
+            for (String step : due.keySet()) {
+                cases.stream()
+                        .filter(one -> one.procedure == procedure && one.step.equals(step))
+                        .findAny()
+                        .ifPresent(cases::remove);
+                tally.missed++;
+            }
+        }
+    }
+
+    /** A node that runs beside the one that is held, by any number; that one if there is no other. */
+    private static int another(TestCluster cluster, int held, int which) {
+        List<Integer> others = cluster.members().stream()
+                .filter(node -> node != held && cluster.node(node).isAlive())
+                .toList();
+        return others.isEmpty() ? held : others.get(which % others.size());
+    }
+
+    /** Returns how long it took until all others served clients again; 0 if they were no majority. */
+    private long interrupt(TestCluster cluster, Case now, Run run, int victim)
+            throws IOException, InterruptedException {
+        TestNode node = cluster.node(victim);
+        boolean isNewcomer = victim == run.subject() && now.procedure == Procedure.REPLACE;
+        boolean hasMajority = now.procedure == Procedure.RECOVER
+                ? !node.hasData()
+                : run.absent() == NOBODY || run.absent() == victim || isNewcomer;
+        boolean wasLost = node.isLost;
+        cluster.disturb();
+        node.isLost = true;
+        switch (now.damage) {
+            case KILL, LOSS -> cluster.kill(victim);
+            case PAUSE -> cluster.pause(victim);
+            case CUT -> cluster.isolate(victim);
+        }
+        cluster.steps.release();
+        long start = System.nanoTime();
+        long waited = 0;
+        if (hasMajority) {
+            cluster.probes.awaitService(other -> other == run.subject() && now.procedure != Procedure.RECOVER);
+            waited = System.nanoTime() - start;
+            System.out.printf(", served after %5d ms", waited / 1_000_000);
+            if (waited > LONGEST_NANOS) {
+                throw new AssertionError("some node did not serve for " + waited / 1_000_000 + " ms");
+            }
+        }
+        if (!hasMajority || random.nextBoolean()) {
+            TimeUnit.MILLISECONDS.sleep(random.nextInt(LONGEST_ABSENCE_MILLIS)); // for timeouts to strike
+        }
+        boolean isLoss = now.damage == Damage.LOSS && hasMajority;
+        if (isLoss && cluster.spoil(victim)) {
+            cluster.wipe(victim);
+        }
+        node.isLost = (wasLost || isLoss && node.isLeaving) && cluster.members().contains(victim);
+        cluster.calm();
+        return waited;
+    }
+}

@@ -1,0 +1,30 @@
+package io.stave.crash.cluster;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+
+import io.stave.server.commands.ClusterCommand;
+import java.util.Arrays;
+import java.util.Set;
+import java.util.TreeSet;
+import org.junit.jupiter.api.Test;
+import picocli.CommandLine.Command;
+
+/** Whoever adds a way to change a cluster has to say what happens if it is interrupted. */
+class ProcedureTest {
+
+    /** They show something; regions have a trial of their own, and the tour only calls the others. */
+    private static final Set<String> OTHERS = Set.of("status", "handoffs", "primary", "tour");
+
+    @Test
+    void eachCommandThatChangesAClusterIsInterruptedAtEachStep() {
+        Set<String> expected = new TreeSet<>();
+        for (Class<?> command :
+                ClusterCommand.class.getAnnotation(Command.class).subcommands()) {
+            expected.add(command.getAnnotation(Command.class).name());
+        }
+        Set<String> known = new TreeSet<>(OTHERS);
+        Arrays.stream(Procedure.values()).forEach(procedure -> known.addAll(procedure.commands));
+        known.remove("restore"); // belongs to stave backup
+        assertEquals(expected, known);
+    }
+}

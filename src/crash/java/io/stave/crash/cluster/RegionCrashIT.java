@@ -1,0 +1,37 @@
+package io.stave.crash.cluster;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
+
+import io.stave.crash.support.Jvm;
+import io.stave.crash.support.Namespace;
+import io.stave.crash.support.Scratch;
+import java.time.Duration;
+import java.util.List;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+
+/** The loss of the region whose nodes vote, and its return, with real servers and a network between regions. */
+@Tag("proof")
+class RegionCrashIT {
+
+    private static final Duration PATIENCE = Duration.ofMinutes(20);
+
+    @Test
+    @Tag("long")
+    void theOtherRegionGoesOnWithAllThatHasReachedIt() throws Exception {
+        String obstacle = Namespace.obstacle(List.of("ip", "tc", "nsenter"));
+        assumeTrue(obstacle == null, "SKIPPED: " + obstacle);
+        Scratch scratch = Scratch.create("regions");
+        try (Jvm trial = Jvm.start(
+                Namespace.MACHINE,
+                RegionScenario.class,
+                List.of(),
+                List.of(scratch.path().toString()))) {
+            int exit = trial.join(PATIENCE);
+            System.out.println(trial.output());
+            assertEquals(0, exit, () -> "evidence in " + scratch.path());
+            scratch.delete();
+        }
+    }
+}

@@ -1,0 +1,69 @@
+package io.stave.crash.cluster;
+
+import io.stave.crash.support.ServerConnection.Answer;
+import io.stave.crash.support.ServerConnection.Request;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.SplittableRandom;
+
+/**
+ * Requests with an {@code Idempotency-Key}, which are sent again later: the answer has to be that of the first time.
+ */
+final class RepeatedRequests implements ClientWorkload {
+
+    /** One call in so many sends one again. */
+    private static final int AGAIN = 40;
+
+    private static final int KEPT = 20;
+
+    private record Answered(Request request, Answer answer) {}
+
+    private final List<Answered> known = new ArrayList<>();
+
+    /** Notes what a request was answered, if it was carried out. */
+    void add(Request request, Answer answer, SplittableRandom random) {
+        if (answer.isDone() || answer.isUnmet()) {
+            if (known.size() == KEPT) {
+                known.remove(random.nextInt(KEPT));
+            }
+            known.add(new Answered(request, answer));
+        }
+    }
+
+    @Override
+    public boolean run(Connections at, SplittableRandom random) throws IOException {
+        if (known.isEmpty() || random.nextInt(AGAIN) > 0) {
+            return true;
+        }
+        Answered first = known.get(random.nextInt(known.size()));
+        boolean other = first.request.value().length > 0 && random.nextInt(4) == 0;
+        Answer answer = at.web().call(other ? withOtherContent(first.request) : first.request);
+        if (!answer.isRefused() && !answer.isUnknown()) {
+            judge(first.request, first.answer, answer, other);
+        }
+        return !answer.isRefused();
+    }
+
+    private static Request withOtherContent(Request request) {
+        byte[] value = request.value().clone();
+        value[0]++;
+        return new Request(request.before(), value, request.after());
+    }
+
+    /**
+     * Judges the answer to a repeated request.
+     *
+     * @param other whether it came with other content
+     */
+    static void judge(Request request, Answer first, Answer now, boolean other) {
+        boolean isRight = other
+                ? now.status() == 422
+                : now.status() == first.status() && (first.status() != 200 || now.version() == first.version());
+        if (!isRight) {
+            throw new AssertionError("a request was answered with " + first + ", version " + first.version()
+                    + ", and " + (other ? "with other content" : "again") + " with " + now + ", version "
+                    + now.version() + ": " + request.before().strip());
+        }
+    }
+}

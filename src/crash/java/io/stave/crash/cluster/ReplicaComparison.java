@@ -1,0 +1,123 @@
+package io.stave.crash.cluster;
+
+import io.stave.server.cluster.ClusterClient;
+import io.stave.server.cluster.group.GroupContext;
+import io.stave.server.cluster.node.NodeDirectory;
+import io.stave.server.replica.Replica;
+import io.stave.server.service.ServiceException;
+import io.stave.server.service.ShardInfo;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+
+/**
+ * Compares the data of the nodes byte by byte, when no client writes any more. Replicas that were ended at different
+ * entries of their log say nothing about each other, so the nodes are started again until each was compared.
+ */
+final class ReplicaComparison {
+
+    private record Place(int shard, int node) {}
+
+    private ReplicaComparison() {}
+
+    /**
+     * Ends all nodes and compares what they have.
+     *
+     * @throws AssertionError if it differs, or a replica never comes to have what another one has
+     */
+    static void run(TestCluster cluster) throws IOException, InterruptedException {
+        Set<Place> compared = new HashSet<>();
+        for (long seconds = 1; ; seconds *= 2) {
+            TimeUnit.SECONDS.sleep(seconds); // for the last entries to reach all replicas
+            List<Place> left = replicas(cluster);
+            for (int node : cluster.members()) {
+                int unused = cluster.node(node).process.kill();
+            }
+            Map<Integer, Map<Integer, String>> digests = digests(cluster, left);
+            System.out.println("The data after all, by shard and node: " + digests);
+            for (int shard : digests.keySet()) {
+                equal(shard, digests.get(shard)).forEach(node -> compared.add(new Place(shard, node)));
+            }
+            left.removeAll(compared);
+            if (left.isEmpty()) {
+                return;
+            } else if (2 * seconds > TestCluster.PATIENCE.toSeconds()) {
+                throw new AssertionError("no other replica ever had the data of " + left + ": " + digests);
+            }
+            cluster.members().forEach(cluster::upgrade); // The tested release has opened their stores.
+            cluster.heal();
+        }
+    }
+
+    /** Those that have to be equal. A node may still have a replica that it has given up, or be getting one. */
+    private static List<Place> replicas(TestCluster cluster) throws InterruptedException {
+        List<ShardInfo> shards = new ArrayList<>();
+        cluster.await(() -> {
+            shards.clear();
+            try (ClusterClient client = cluster.client(TestCluster.NOBODY)) {
+                shards.addAll(client.shards());
+                shards.removeIf(ShardInfo::isEverywhere);
+                return shards.stream().allMatch(ShardInfo::isLed);
+            } catch (IOException | ServiceException e) {
+                return false;
+            }
+        });
+        List<Place> places = new ArrayList<>();
+        for (int node : cluster.members()) {
+            places.add(new Place(GroupContext.HOME, node));
+            for (ShardInfo shard : shards) {
+                if (shard.nodes().subList(0, shard.voters()).contains(cluster.name(node))) {
+                    places.add(new Place(shard.number(), node));
+                }
+            }
+        }
+        return places;
+    }
+
+    private static Map<Integer, Map<Integer, String>> digests(TestCluster cluster, List<Place> places) {
+        Map<Integer, Map<Integer, String>> digests = new TreeMap<>();
+        for (Place place : places) {
+            Path root = NodeDirectory.of(cluster.node(place.node).data());
+            Path data = root.resolve(place.shard == GroupContext.HOME ? "data" : "shards/" + place.shard + "/data");
+            Map<Integer, String> ofShard = digests.computeIfAbsent(place.shard, shard -> new TreeMap<>());
+            if (Files.exists(data)) {
+                try (Replica replica = new Replica(data, transaction -> new CompletableFuture<>(), Runnable::run)) {
+                    ofShard.put(place.node, replica.digest());
+                }
+            }
+        }
+        return digests;
+    }
+
+    /**
+     * The nodes whose replica of a shard has the same data as another one.
+     *
+     * @param digests by node: how far the log was applied, a space, and the digest of the data
+     * @throws AssertionError if two differ at the same entry
+     */
+    static Set<Integer> equal(int shard, Map<Integer, String> digests) {
+        Map<String, String> byIndex = new HashMap<>();
+        Map<String, Integer> byData = new HashMap<>();
+        Set<Integer> equal = new HashSet<>();
+        digests.forEach((node, digest) -> {
+            String[] words = digest.split(" ");
+            if (!byIndex.computeIfAbsent(words[0], index -> words[1]).equals(words[1])) {
+                throw new AssertionError("the nodes have different data in shard " + shard + ": " + digests);
+            }
+            Integer other = byData.putIfAbsent(words[1], node);
+            if (other != null) {
+                equal.addAll(List.of(node, other));
+            }
+        });
+        return equal;
+    }
+}

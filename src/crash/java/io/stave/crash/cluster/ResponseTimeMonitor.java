@@ -1,0 +1,112 @@
+package io.stave.crash.cluster;
+
+import io.stave.crash.support.ServerConnection;
+import io.stave.crash.support.ServerConnection.Answer;
+import io.stave.crash.support.ServerConnection.Request;
+import java.io.IOException;
+import java.net.InetSocketAddress;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Whether a node answers in the time that the pages promise. Time in which it did not even answer a probe does not
+ * count: its process was paused or had no processor.
+ */
+final class ResponseTimeMonitor implements AutoCloseable {
+
+    private static final int PROBE_MILLIS = 250;
+    private static final int SILENT_MILLIS = 600;
+    private static final long KEPT_NANOS = TimeUnit.MINUTES.toNanos(3);
+
+    /** Nodes and clients share a machine that is busy. */
+    private static final long TOLERANCE_NANOS = TimeUnit.SECONDS.toNanos(3);
+
+    private static final long LONGEST_REFUSAL_SECONDS = 10;
+    private static final long LONGEST_SECONDS = 20;
+    private static final long LONGEST_AT_ALL_SECONDS = 40;
+
+    private record Silence(long from, long to) {}
+
+    private final InetSocketAddress address;
+    private final int node;
+    private final List<Silence> silences = new ArrayList<>();
+    private final Thread thread;
+    private long last = System.nanoTime();
+    private volatile boolean closed;
+
+    ResponseTimeMonitor(int node, InetSocketAddress address) {
+        this.node = node;
+        this.address = address;
+        this.thread = new Thread(this::run, "watch-" + node);
+        this.thread.setDaemon(true);
+    }
+
+    void start() {
+        thread.start();
+    }
+
+    private void run() {
+        while (!closed) {
+            try (ServerConnection connection = new ServerConnection(address, true, 0)) {
+                while (!closed
+                        && connection
+                                .call(new Request("GET /livez HTTP/1.1\r\nHost: localhost\r\n\r\n"))
+                                .isDone()) {
+                    heard(System.nanoTime());
+                    TimeUnit.MILLISECONDS.sleep(PROBE_MILLIS);
+                }
+            } catch (IOException | AssertionError e) {
+                // It is asked again.
+            } catch (InterruptedException e) {
+                return;
+            }
+            try {
+                TimeUnit.MILLISECONDS.sleep(PROBE_MILLIS);
+            } catch (InterruptedException e) {
+                return;
+            }
+        }
+    }
+
+    /** Notes that the node has answered a probe. */
+    synchronized void heard(long now) {
+        if (now - last > TimeUnit.MILLISECONDS.toNanos(SILENT_MILLIS)) {
+            silences.add(new Silence(last, now));
+            silences.removeIf(silence -> now - silence.to > KEPT_NANOS);
+        }
+        last = now;
+    }
+
+    /** For how long the node has not answered probes within a time. */
+    private synchronized long silence(long from, long to) {
+        long sum = Math.max(0, to - Math.max(from, last));
+        for (Silence silence : silences) {
+            sum += Math.max(0, Math.min(to, silence.to) - Math.max(from, silence.from));
+        }
+        return sum;
+    }
+
+    /**
+     * Judges how long an answer took.
+     *
+     * @param answer null if none came until the end
+     */
+    void judge(Request request, @Nullable Answer answer, long start, long end) {
+        long limit = request.before().contains("X-Consistency-Level: all")
+                ? LONGEST_AT_ALL_SECONDS
+                : answer != null && answer.isRefused() ? LONGEST_REFUSAL_SECONDS : LONGEST_SECONDS;
+        long late = end - start - silence(start, end) - TimeUnit.SECONDS.toNanos(limit);
+        if (late > TOLERANCE_NANOS) {
+            throw new AssertionError("node " + node + " has answered " + (answer == null ? "nothing" : answer)
+                    + " after " + (end - start) / 1_000_000 + " ms, which may take " + limit + " s");
+        }
+    }
+
+    @Override
+    public void close() {
+        closed = true;
+        thread.interrupt();
+    }
+}

@@ -1,0 +1,47 @@
+package io.stave.crash.cluster;
+
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
+
+import java.util.Arrays;
+import java.util.SplittableRandom;
+
+/** The bytes that stand for a value, a number: a few, or several parts. */
+final class ScenarioValues {
+
+    static final int LONGEST_IN_TRANSACTION = 1 << 20;
+
+    /** One value in so many is long, and so sent in several parts. */
+    private static final int LONG_VALUE = 300;
+
+    private static final int LONGEST = 3_000_000;
+
+    /** Values below 0 are for an upload. */
+    private static final int LONGEST_UPLOAD = 40_000_000;
+
+    private static final int SHORTEST = 20;
+
+    private ScenarioValues() {}
+
+    static byte[] bytes(long value) {
+        SplittableRandom random = new SplittableRandom(value);
+        int length = random.nextInt(value < 0 ? LONGEST_UPLOAD : isLong(value) ? LONGEST : 1_000);
+        byte[] bytes = new byte[SHORTEST + length];
+        random.nextBytes(bytes);
+        byte[] number = String.format("%020d", value).getBytes(ISO_8859_1);
+        System.arraycopy(number, 0, bytes, 0, SHORTEST);
+        return bytes;
+    }
+
+    static boolean isLong(long value) {
+        return new SplittableRandom(~value).nextInt(LONG_VALUE) == 0;
+    }
+
+    /** What bytes stand for, all of them checked. */
+    static long value(byte[] bytes) {
+        long value = Long.parseLong(new String(bytes, 0, Math.min(SHORTEST, bytes.length), ISO_8859_1));
+        if (!Arrays.equals(bytes, bytes(value))) {
+            throw new AssertionError("value " + value + " has other bytes than were written");
+        }
+        return value;
+    }
+}

@@ -1,0 +1,66 @@
+package io.stave.crash.cluster;
+
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.stave.crash.support.Jvm;
+import io.stave.crash.support.Namespace;
+import io.stave.crash.support.Scratch;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+
+/** Runs trials of a cluster, each in a process with a network and disks of its own. */
+final class Scenarios {
+
+    /** What a trial needs beyond a JDK. */
+    private static final List<String> TOOLS = List.of("ip", "tc", "nsenter", "mkfs.ext4", "xfs_io", "mount", "umount");
+
+    private static final Duration PATIENCE = Duration.ofMinutes(20);
+
+    private Scenarios() {}
+
+    /** Why there is neither network nor disk for one; null if there is. */
+    static @Nullable String obstacle() throws Exception {
+        return Namespace.obstacle(TOOLS);
+    }
+
+    /** What a trial was started with: arguments as {@code name=value}. */
+    static Map<String, String> settings(String[] arguments) {
+        Map<String, String> settings = new HashMap<>();
+        for (String argument : arguments) {
+            int equals = argument.indexOf('=');
+            settings.put(argument.substring(0, equals), argument.substring(equals + 1));
+        }
+        return settings;
+    }
+
+    /**
+     * Runs a trial, and returns all that it has said if it has found something; empty if not.
+     *
+     * @param isolated whether it gets a network and disks
+     * @param isWanted whether it is to find something, so that nobody needs the evidence
+     * @param minutes that it takes by itself
+     */
+    static String run(Class<?> main, boolean isolated, boolean isWanted, int minutes, List<String> settings)
+            throws Exception {
+        Scratch scratch = Scratch.create("cluster");
+        List<String> arguments = new ArrayList<>(List.of("directory=" + scratch.path(), "isolated=" + isolated));
+        arguments.addAll(settings);
+        System.out.println(main.getSimpleName() + " "
+                + arguments.stream().filter(one -> !one.startsWith("release=")).toList());
+        try (Jvm trial = Jvm.start(isolated ? Namespace.MACHINE : List.of(), main, List.of(), arguments)) {
+            int exit = trial.join(PATIENCE.plusMinutes(minutes));
+            System.out.println(trial.output());
+            assertTrue(
+                    exit == 0 || exit == ClusterScenario.CONVICTED,
+                    () -> "Exit " + exit + ", evidence in " + scratch.path() + ":\n" + trial.output());
+            if (exit == 0 || isWanted) {
+                scratch.delete();
+            }
+            return exit == 0 ? "" : trial.output();
+        }
+    }
+}

@@ -1,0 +1,203 @@
+package io.stave.crash.cluster;
+
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.Collections;
+import java.util.List;
+import java.util.SplittableRandom;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Predicate;
+import java.util.stream.Collectors;
+
+/**
+ * Moves in their order, whatever the state of the cluster: any part of a schedule is one too, so that one that has
+ * found a fault can be shortened.
+ *
+ * @param clock by how many milliseconds that of the first node is wrong when the cluster is founded
+ * @param drift by how many thousandths it runs too fast
+ */
+record Schedule(long clock, int drift, List<Entry> entries) {
+
+    /** In the place of a node: the one that leads then. */
+    private static final int LEADER = -1;
+
+    /** Members are counted round and round up to this, which three, four and five divide. */
+    private static final int PLACES = 60;
+
+    private static final int LONGEST_PAUSE = 1_200;
+    private static final int MOST_AMOUNT = 1_000_000;
+    private static final int WORST_CLOCK_MILLIS = 10_000_000;
+    private static final String FOUNDED = ": ";
+    private static final String END = "; ";
+
+    /**
+     * One of them.
+     *
+     * @param pause before it, in milliseconds
+     * @param amount what it means depends on the move
+     */
+    record Entry(int pause, NemesisFault move, int node, int amount) {
+
+        private static Entry random(SplittableRandom random, NemesisFault move) {
+            int pause = random.nextInt(3) == 0 ? 0 : random.nextInt(LONGEST_PAUSE); // often several at once
+            int node = random.nextInt(4) == 0 ? LEADER : random.nextInt(PLACES);
+            return new Entry(pause, move, node, random.nextInt(MOST_AMOUNT));
+        }
+
+        /** The node that it is about now. */
+        int node(TestCluster cluster) {
+            int member = cluster.operator.other(TestCluster.NOBODY, node == LEADER ? amount : node);
+            return node == LEADER ? cluster.leaderNow(member) : member;
+        }
+
+        private static Entry parse(String text) {
+            String[] words = text.strip().split(" ");
+            return new Entry(
+                    Integer.parseInt(words[0]),
+                    NemesisFault.valueOf(words[1]),
+                    Integer.parseInt(words[2]),
+                    Integer.parseInt(words[3]));
+        }
+
+        @Override
+        public String toString() {
+            return pause + " " + move + " " + node + " " + amount;
+        }
+    }
+
+    /** How a cluster begins; it has no moves yet. */
+    static Schedule founding(SplittableRandom random) {
+        long clock = random.nextBoolean() ? 0 : random.nextInt(-WORST_CLOCK_MILLIS, WORST_CLOCK_MILLIS);
+        int drift = random.nextBoolean() ? 0 : NemesisFault.drift(random.nextInt(Integer.MAX_VALUE));
+        return new Schedule(clock, drift, List.of());
+    }
+
+    /**
+     * The same with one more round. That draws from a part of the moves, which is another one each time: among all of
+     * them, kills would wipe out whatever the rare ones have built up.
+     *
+     * @param mayDivide whether the cluster may get shards
+     * @param upgrades whether nodes begin with an earlier release
+     */
+    Schedule withRound(SplittableRandom random, int length, boolean mayDivide, boolean upgrades) {
+        List<NemesisFault> moves = new ArrayList<>();
+        for (NemesisFault move : NemesisFault.values()) {
+            if (NemesisFault.CURES.contains(move)) {
+                moves.addAll(Collections.nCopies(move.weight / 2, move));
+            } else if (upgrades && move == NemesisFault.RESTART) {
+                moves.addAll(Collections.nCopies(move.weight, move));
+            } else if (random.nextBoolean()
+                    && (mayDivide || move != NemesisFault.DIVIDE)
+                    && (!upgrades || NemesisFault.DURING_UPGRADES.contains(move))) {
+                moves.addAll(Collections.nCopies(move.weight, move));
+            }
+        }
+        List<Entry> more = new ArrayList<>(entries);
+        for (int i = 0; i < length; i++) {
+            more.add(Entry.random(random, moves.get(random.nextInt(moves.size()))));
+        }
+        NemesisFault ending = upgrades
+                ? NemesisFault.GO_ON_WITHOUT
+                : NemesisFault.ENDINGS.get(random.nextInt(NemesisFault.ENDINGS.size()));
+        more.add(Entry.random(random, ending));
+        return new Schedule(clock, drift, more);
+    }
+
+    static Schedule parse(String text) {
+        String[] parts = text.split(FOUNDED);
+        String[] founding = parts[0].strip().split(" ");
+        return new Schedule(
+                Long.parseLong(founding[0]),
+                Integer.parseInt(founding[1]),
+                Arrays.stream(parts[1].split(END)).map(Entry::parse).toList());
+    }
+
+    /** Its parts, each up to one of the {@link NemesisFault#ENDINGS}. After each all is healed and judged. */
+    List<Schedule> rounds() {
+        List<Schedule> rounds = new ArrayList<>();
+        for (int from = 0, to = 1; to <= entries.size(); to++) {
+            if (to == entries.size() || NemesisFault.ENDINGS.contains(entries.get(to - 1).move)) {
+                rounds.add(new Schedule(clock, drift, entries.subList(from, to)));
+                from = to;
+            }
+        }
+        return rounds;
+    }
+
+    Schedule lastRound() {
+        List<Schedule> rounds = rounds();
+        return rounds.isEmpty() ? this : rounds.get(rounds.size() - 1);
+    }
+
+    /** Leaves out what is not needed to find something again; stays as it is if it finds nothing a second time. */
+    Schedule shortened(Predicate<Schedule> finds) {
+        Schedule shortest = finds.test(lastRound()) ? lastRound() : this;
+        if (shortest == this && (rounds().size() < 2 || !finds.test(this))) {
+            return this;
+        }
+        for (int length = shortest.entries.size() / 2; length > 0; length /= 2) {
+            for (int from = 0; from + length <= shortest.entries.size() && length < shortest.entries.size(); ) {
+                Schedule part = shortest.without(from, from + length);
+                if (finds.test(part)) {
+                    shortest = part;
+                } else {
+                    from += length;
+                }
+            }
+        }
+        return shortest;
+    }
+
+    /** The one that a trial has played to the cluster in which something was wrong. */
+    static Schedule foundIn(String output) {
+        return output.lines()
+                .map(String::strip)
+                .filter(line -> line.startsWith(NemesisScenario.FOUND))
+                .findFirst()
+                .map(line -> parse(line.substring(NemesisScenario.FOUND.length())))
+                .orElseThrow();
+    }
+
+    /** The same without the entries from one to before another; their pauses stay. */
+    private Schedule without(int from, int to) {
+        List<Entry> left = new ArrayList<>(entries.subList(0, from));
+        int pause = entries.subList(from, to).stream().mapToInt(Entry::pause).sum();
+        for (Entry entry : entries.subList(to, entries.size())) {
+            left.add(new Entry(entry.pause + pause, entry.move, entry.node, entry.amount));
+            pause = 0;
+        }
+        return new Schedule(clock, drift, left);
+    }
+
+    /** Makes the moves of one round, and waits until all is well again. */
+    void play(TestCluster cluster, ClusterClients clients) throws IOException, InterruptedException {
+        for (Entry entry : entries) {
+            if (entry.move == NemesisFault.OLD_COPY) {
+                cluster.copy(entry.node(cluster));
+                break;
+            }
+        }
+        cluster.disturb();
+        clients.rest(false);
+        for (Entry entry : entries) {
+            TimeUnit.MILLISECONDS.sleep(entry.pause);
+            clients.rest(entry.move.weight == 0);
+            int node = entry.node(cluster);
+            System.out.printf("  %tT %s %d%n", System.currentTimeMillis(), entry.move, node); // beside the nodes' logs
+            entry.move.make(cluster, node, entry.amount);
+        }
+        System.out.printf("  %tT all is healed%n", System.currentTimeMillis());
+        clients.rest(true);
+        cluster.heal(cluster.probes::allShowWitness);
+        cluster.probes.awaitService(node -> false);
+        cluster.tokens.judge();
+    }
+
+    /** As {@link #parse} reads it. */
+    @Override
+    public String toString() {
+        return clock + " " + drift + FOUNDED
+                + entries.stream().map(Entry::toString).collect(Collectors.joining(END));
+    }
+}

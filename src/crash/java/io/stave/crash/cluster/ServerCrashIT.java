@@ -1,0 +1,136 @@
+package io.stave.crash.cluster;
+
+import static java.nio.charset.StandardCharsets.US_ASCII;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.stave.Proof;
+import io.stave.crash.support.Jvm;
+import io.stave.crash.support.Scratch;
+import io.stave.server.Main;
+import java.io.BufferedReader;
+import java.io.IOException;
+import java.io.InputStreamReader;
+import java.io.OutputStream;
+import java.net.InetAddress;
+import java.net.Socket;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.SplittableRandom;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Semaphore;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+
+/** SIGKILL while clients write over the Redis protocol, again and again: what was answered with a number is there. */
+@Tag("proof")
+class ServerCrashIT {
+
+    private static final int CLIENTS = 8;
+    private static final Pattern PORT = Pattern.compile("redis-cli -p (\\d+)");
+
+    private final int kills = Proof.of(2, 10, 200);
+    private final long seed = Long.getLong("stave.crash.seed", System.nanoTime());
+    private final SplittableRandom random = new SplittableRandom(seed);
+
+    /** What the last answer to each client said its counter was. */
+    private final AtomicLong[] acknowledged = new AtomicLong[CLIENTS];
+
+    private final Semaphore written = new Semaphore(0);
+
+    @Test
+    void everyAnsweredWriteIsThereAfterSigkill() throws Exception {
+        Scratch scratch = Scratch.create("server");
+        Path data = scratch.resolve("data");
+        for (int i = 0; i < CLIENTS; i++) {
+            acknowledged[i] = new AtomicLong();
+        }
+        try {
+            for (int cycle = 0; cycle < kills; cycle++) {
+                writeAndKill(data);
+            }
+            try (Jvm server = start(data)) {
+                check(port(server));
+                server.kill();
+            }
+        } catch (AssertionError | RuntimeException e) {
+            throw scratch.failed("Seed " + seed, e);
+        }
+        scratch.delete();
+    }
+
+    private static Jvm start(Path data) throws IOException, InterruptedException {
+        Jvm server = Jvm.start(
+                Main.class,
+                List.of(),
+                List.of("serve", "--data", data.toString(), "--http-port", "0", "--redis-port", "0"));
+        server.await("  redis-cli");
+        return server;
+    }
+
+    private static int port(Jvm server) {
+        Matcher port = PORT.matcher(server.output());
+        assertTrue(port.find(), server::output);
+        return Integer.parseInt(port.group(1));
+    }
+
+    private void writeAndKill(Path data) throws Exception {
+        try (Jvm server = start(data)) {
+            int port = port(server);
+            check(port);
+            written.drainPermits();
+            List<CompletableFuture<Void>> clients = new ArrayList<>();
+            for (int i = 0; i < CLIENTS; i++) {
+                int client = i;
+                clients.add(CompletableFuture.runAsync(
+                        () -> count(port, client), task -> new Thread(task, "client-" + client).start()));
+            }
+            written.acquire(random.nextInt(10, 2_000));
+            assertEquals(Jvm.KILLED, server.kill(), server::output);
+            for (CompletableFuture<Void> client : clients) {
+                client.get(1, TimeUnit.MINUTES); // fails if an answer was wrong
+            }
+        }
+    }
+
+    /** Counts up until the connection ends. */
+    private void count(int port, int client) {
+        try (Socket socket = new Socket(InetAddress.getLoopbackAddress(), port)) {
+            while (true) {
+                acknowledged[client].set(call(socket, "INCR counter-" + client));
+                written.release();
+            }
+        } catch (IOException e) {
+            // The server was killed; what it has answered before counts.
+        }
+    }
+
+    /** An unanswered request may have taken effect, so a counter may be one ahead. */
+    private void check(int port) throws IOException {
+        for (int i = 0; i < CLIENTS; i++) {
+            try (Socket socket = new Socket(InetAddress.getLoopbackAddress(), port)) {
+                long found = call(socket, "INCRBY counter-" + i + " 0");
+                long answered = acknowledged[i].getAndSet(found);
+                assertTrue(
+                        found == answered || found == answered + 1,
+                        "counter " + i + " was answered to be " + answered + " and is " + found);
+            }
+        }
+    }
+
+    private static long call(Socket socket, String command) throws IOException {
+        OutputStream out = socket.getOutputStream();
+        out.write((command + "\r\n").getBytes(US_ASCII));
+        String answer = new BufferedReader(new InputStreamReader(socket.getInputStream(), US_ASCII), 64).readLine();
+        if (answer == null) {
+            throw new IOException("the connection has ended");
+        }
+        assertTrue(answer.startsWith(":"), answer);
+        return Long.parseLong(answer.substring(1));
+    }
+}

@@ -1,0 +1,311 @@
+package io.stave.crash.cluster;
+
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.stave.Proof;
+import io.stave.crash.support.Jvm;
+import io.stave.crash.support.Scratch;
+import io.stave.crash.support.ServerConnection;
+import io.stave.crash.support.ServerConnection.Answer;
+import io.stave.crash.support.ServerConnection.Request;
+import io.stave.server.Main;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+import java.util.SplittableRandom;
+import java.util.concurrent.Semaphore;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.concurrent.atomic.AtomicReference;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+
+/**
+ * Clients of both protocols put, read and delete values of all lengths and leave in the middle of requests, while the
+ * server has little memory and is killed now and then. Each key has what its last answer has said, and the server needs
+ * no more memory in the end.
+ */
+@Tag("proof")
+class ServerLoadCrashIT {
+
+    private static final int CLIENTS = 8;
+    private static final int KEYS = 5;
+    private static final int LONGEST = 20_000_000;
+    private static final Pattern PORTS = Pattern.compile("127.0.0.1:(\\d+)/kv(?s:.*)redis-cli -p (\\d+)");
+
+    private final int kills = Proof.of(2, 10, 200);
+    private final int mostRequests = Proof.of(1_000, 20_000, 20_000);
+    private final long seed = Long.getLong("stave.crash.seed", System.nanoTime());
+    private final SplittableRandom random = new SplittableRandom(seed);
+
+    private final Semaphore answered = new Semaphore(0);
+    private final AtomicReference<Throwable> failure = new AtomicReference<>();
+    private volatile boolean enough;
+
+    /** All clients count together: so often that was answered, and so often nobody knows. */
+    private final AtomicLong counted = new AtomicLong();
+
+    private final AtomicLong unsure = new AtomicLong();
+
+    /** What a key may have; a length below 0 stands for nothing. */
+    private record Content(long number, int length, long expiry) {
+        static final Content NOTHING = new Content(0, -1, Long.MAX_VALUE);
+
+        byte[] bytes() {
+            byte[] bytes = new byte[length];
+            new SplittableRandom(number).nextBytes(bytes);
+            return bytes;
+        }
+
+        boolean explains(Answer found, long before, long after) {
+            return found.value() == null
+                    ? length < 0 || expiry <= after
+                    : length == found.value().length && expiry > before && Arrays.equals(bytes(), found.value());
+        }
+    }
+
+    /** A client with keys of its own. */
+    private final class Client {
+        private final int number;
+        private final SplittableRandom choice;
+        private Content[] known = new Content[KEYS];
+
+        /** What requests without an answer would have made of a key: they may still do it. */
+        private final List<List<Content>> possible = new ArrayList<>();
+
+        private ServerConnection http;
+        private ServerConnection redis;
+
+        Client(int number) {
+            this.number = number;
+            this.choice = random.split();
+            Arrays.fill(known, Content.NOTHING);
+            for (int i = 0; i < KEYS; i++) {
+                possible.add(new ArrayList<>());
+            }
+        }
+
+        void run(int httpPort, int redisPort) {
+            try {
+                http = new ServerConnection(httpPort, true);
+                redis = new ServerConnection(redisPort, false);
+                for (int key = 0; key < KEYS; key++) {
+                    while (!read(key, key % 2 == 0 ? http : redis)) {
+                        Thread.yield(); // Only an answer tells which of the unanswered writes took effect.
+                    }
+                    possible.get(key).clear();
+                }
+                while (!enough) {
+                    step(choice.nextInt(KEYS), choice.nextBoolean() ? http : redis);
+                    answered.release();
+                }
+            } catch (IOException e) {
+                // The server was killed.
+            } catch (Throwable e) {
+                failure.compareAndSet(null, e);
+                answered.release(mostRequests);
+            }
+        }
+
+        private void step(int key, ServerConnection server) throws IOException {
+            int what = choice.nextInt(10);
+            if (what < 4) {
+                boolean unused = read(key, server);
+            } else if (what == 4) {
+                count();
+            } else {
+                write(key, server, what < 9 ? content(server) : Content.NOTHING);
+            }
+        }
+
+        private Content content(ServerConnection server) {
+            int length = Math.min(LONGEST, choice.nextInt(1 << choice.nextInt(choice.nextInt(1, 26))));
+            boolean expires = !server.isHttp() && choice.nextInt(10) == 0;
+            return new Content(
+                    choice.nextLong(),
+                    length,
+                    expires ? System.currentTimeMillis() + choice.nextInt(1, 100) : Long.MAX_VALUE);
+        }
+
+        /** Returns false if the read was refused. */
+        private boolean read(int key, ServerConnection server) throws IOException {
+            long before = System.currentTimeMillis();
+            Answer found = server.call(server.get(name(key)));
+            long after = System.currentTimeMillis();
+            if (found.isRefused()) {
+                return false;
+            }
+            if (!known[key].explains(found, before, after)) {
+                known[key] = possible.get(key).stream()
+                        .filter(content -> content.explains(found, before, after))
+                        .findAny()
+                        .orElseThrow(() -> new AssertionError(name(key) + " should have " + known[key] + " or "
+                                + possible.get(key) + " and has " + found));
+            }
+            return true;
+        }
+
+        private void write(int key, ServerConnection server, Content next) throws IOException {
+            Request request = next.length < 0
+                    ? server.delete(name(key))
+                    : server.put(name(key), next.bytes(), next.expiry, choice.nextBoolean());
+            if (choice.nextInt(10) == 0) {
+                boolean whole = choice.nextInt(4) == 0;
+                if (whole) {
+                    possible.get(key).add(next);
+                }
+                server.leaveAfter(request, whole ? request.length() : choice.nextLong(request.length()), choice);
+                return;
+            }
+            possible.get(key).add(next);
+            Answer answer = server.call(request);
+            if (!answer.isUnknown()) {
+                possible.get(key).remove(next);
+            }
+            if (answer.isDone()) {
+                known[key] = next;
+            }
+        }
+
+        private String name(int key) {
+            return "key-" + number + "-" + key;
+        }
+
+        /** With or without a transaction. */
+        private void count() throws IOException {
+            unsure.incrementAndGet();
+            Answer answer;
+            if (choice.nextBoolean()) {
+                answer = redis.call("INCR count");
+            } else {
+                redis.call("WATCH count");
+                Answer found = redis.call("GET count");
+                redis.call("MULTI");
+                redis.call("SET count " + (found.number() + 1));
+                answer = redis.call(found.isRefused() ? "DISCARD" : "EXEC");
+                if (found.isRefused()) {
+                    unsure.decrementAndGet();
+                    return;
+                }
+            }
+            if (answer.isDone() && !answer.isNothing()) {
+                counted.incrementAndGet();
+            }
+            if (!answer.isUnknown()) {
+                unsure.decrementAndGet();
+            }
+        }
+    }
+
+    @Test
+    void keysHaveWhatTheLastAnswersSay() throws Exception {
+        Scratch scratch = Scratch.create("server-load");
+        List<Client> clients = new ArrayList<>();
+        for (int i = 0; i < CLIENTS; i++) {
+            clients.add(new Client(i));
+        }
+        try {
+            for (int cycle = 0; cycle <= kills; cycle++) {
+                serve(scratch.resolve("data"), clients, cycle < kills);
+            }
+        } catch (AssertionError | RuntimeException e) {
+            throw scratch.failed("Seed " + seed, e);
+        }
+        scratch.delete();
+    }
+
+    @Test
+    void aPipelineMayAskForMoreThanFitsIntoMemory() throws Exception {
+        Scratch scratch = Scratch.create("server-pipeline");
+        try (Jvm server = start(scratch.resolve("data"));
+                ServerConnection redis =
+                        new ServerConnection(Integer.parseInt(ports(server).group(2)), false)) {
+            int length = 1_000_000;
+            int count = 60;
+            assertTrue(redis.call(redis.put("large", new byte[length], Long.MAX_VALUE, false))
+                    .isDone());
+            assertTrue(redis.call("SET small 1" + "\r\nGET large".repeat(count)).isDone());
+            for (int i = 0; i < count; i++) {
+                assertEquals(length, redis.read().value().length);
+            }
+            assertFalse(server.output().contains("OutOfMemoryError"), server::output);
+        }
+        scratch.delete();
+    }
+
+    private static Jvm start(Path data) throws IOException, InterruptedException {
+        List<String> arguments = List.of("serve", "--data", data.toString(), "--http-port", "0", "--redis-port", "0");
+        Jvm server = Jvm.start(Main.class, List.of("-Xmx64m"), arguments);
+        server.await("  redis-cli");
+        return server;
+    }
+
+    /** Of HTTP, and of the Redis protocol. */
+    private static Matcher ports(Jvm server) {
+        Matcher ports = PORTS.matcher(server.output());
+        assertTrue(ports.find(), server::output);
+        return ports;
+    }
+
+    private void serve(Path data, List<Client> clients, boolean killed) throws Exception {
+        try (Jvm server = start(data)) {
+            Matcher ports = ports(server);
+            int http = Integer.parseInt(ports.group(1));
+            int redis = Integer.parseInt(ports.group(2));
+            try (ServerConnection connection = new ServerConnection(redis, false)) {
+                long found = connection.call("GET count").number();
+                assertTrue(
+                        found >= counted.get() && found <= counted.get() + unsure.get(),
+                        found + " were counted, " + counted + " answered, and of " + unsure + " nobody knows");
+                counted.set(found);
+                unsure.set(0);
+            }
+            enough = false;
+            answered.drainPermits();
+            List<Thread> threads = new ArrayList<>();
+            for (Client client : clients) {
+                Thread thread = new Thread(() -> client.run(http, redis), "client-" + client.number);
+                thread.start();
+                threads.add(thread);
+            }
+            answered.acquire(random.nextInt(10, mostRequests));
+            if (killed) {
+                assertEquals(Jvm.KILLED, server.kill(), server::output);
+            }
+            enough = true;
+            for (Thread thread : threads) {
+                thread.join();
+            }
+            if (failure.get() != null) {
+                throw new AssertionError(server.output(), failure.get());
+            }
+            assertFalse(server.output().contains("OutOfMemoryError"), server::output);
+            if (!killed) {
+                awaitRest(http);
+            }
+        }
+    }
+
+    /** Waits until requests hold no memory any more. */
+    private static void awaitRest(int port) throws IOException {
+        long deadline = System.nanoTime() + TimeUnit.MINUTES.toNanos(1);
+        String figures = "";
+        try (ServerConnection connection = new ServerConnection(port, true)) {
+            while (!figures.contains("stave_server_request_memory 0.0\n")) {
+                assertTrue(System.nanoTime() < deadline, figures);
+                figures = new String(
+                        connection
+                                .call(new Request("GET /metrics HTTP/1.1\r\nHost: localhost\r\n\r\n"))
+                                .value(),
+                        ISO_8859_1);
+            }
+        }
+    }
+}

@@ -1,0 +1,39 @@
+package io.stave.crash.cluster;
+
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.LockSupport;
+
+/** Notices when this process was held up: an answer may then have come long before a client has read it. */
+final class StallDetector {
+
+    private static final long TICK_NANOS = TimeUnit.MILLISECONDS.toNanos(10);
+    private static final long STALL_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
+
+    private static volatile long ticked = System.nanoTime();
+    private static volatile long stalled = ticked;
+
+    static {
+        Thread ticker = new Thread(StallDetector::watch, "stalls");
+        ticker.setDaemon(true);
+        ticker.start();
+    }
+
+    private StallDetector() {}
+
+    private static void watch() {
+        while (true) {
+            LockSupport.parkNanos(TICK_NANOS);
+            long now = System.nanoTime();
+            if (now - ticked > STALL_NANOS) {
+                stalled = now;
+            }
+            ticked = now;
+        }
+    }
+
+    /** {@return when the answer that was just read has come at the earliest: now, unless there was a stall} */
+    static long answered(long asked) {
+        long now = System.nanoTime();
+        return now - ticked > STALL_NANOS || stalled - asked > 0 ? asked : now;
+    }
+}

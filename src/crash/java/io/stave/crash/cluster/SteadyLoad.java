@@ -1,0 +1,277 @@
+package io.stave.crash.cluster;
+
+import io.stave.crash.support.ServerConnection;
+import io.stave.crash.support.ServerConnection.Answer;
+import io.stave.crash.support.ServerConnection.Request;
+import java.io.IOException;
+import java.net.InetSocketAddress;
+import java.util.ArrayList;
+import java.util.EnumMap;
+import java.util.List;
+import java.util.Map;
+import java.util.SplittableRandom;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.concurrent.atomic.AtomicLongArray;
+import java.util.concurrent.locks.LockSupport;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Many users of a cluster, who write all keys once and then read ten times as often as they write: first as fast as it
+ * answers, then at a part of that, whatever happens. Tells how many were answered, and how soon. Who gets no answer
+ * asks another node, as an ordinary client does.
+ */
+final class SteadyLoad implements AutoCloseable {
+
+    private static final int CONNECTIONS = 48;
+    private static final int KEYS = 20_000;
+    private static final int LENGTH = 1_000;
+
+    private static final int TRIES = 5;
+    private static final int ANSWER_MILLIS = 3_000;
+    private static final int FIRST_PAUSE_MILLIS = 50;
+
+    /** What is asked for, and how often among all requests. */
+    private enum Kind {
+        READ("read", "quorum", 10),
+        READ_ONE("read", "one", 10),
+        WRITE("write", "quorum", 1),
+        WRITE_ONE("write", "one", 1);
+
+        final String verb;
+        final String level;
+        final int share;
+
+        Kind(String verb, String level, int share) {
+            this.verb = verb;
+            this.level = level;
+            this.share = share;
+        }
+
+        static Kind of(long number) {
+            int place = (int) (number % 22);
+            for (Kind kind : values()) {
+                place -= kind.share;
+                if (place < 0) {
+                    return kind;
+                }
+            }
+            throw new AssertionError(number);
+        }
+    }
+
+    /** How long requests took, counted in steps of a 32nd. */
+    private static final class Latencies {
+        private static final int STEPS = 32;
+
+        private final AtomicLongArray steps = new AtomicLongArray(Long.SIZE * STEPS);
+
+        void add(long micros) {
+            steps.incrementAndGet((int) (STEPS * Math.log(Math.max(1, micros)) / Math.log(2)));
+        }
+
+        long count() {
+            long all = 0;
+            for (int i = 0; i < steps.length(); i++) {
+                all += steps.get(i);
+            }
+            return all;
+        }
+
+        /** Below which latency so great a part of the requests lay, in milliseconds. */
+        double percentile(double part) {
+            long left = (long) Math.ceil(part * count());
+            int step = 0;
+            while (step < steps.length() - 1 && left > steps.get(step)) {
+                left -= steps.get(step++);
+            }
+            return Math.pow(2, (step + 1.0) / STEPS) / 1_000;
+        }
+    }
+
+    /** How requests of a kind have fared. */
+    private static final class Tally {
+        private final Latencies all = new Latencies();
+        private final Latencies calm = new Latencies();
+        private final AtomicLong failed = new AtomicLong();
+        private final AtomicLong longest = new AtomicLong();
+
+        void add(long micros, boolean isCalm) {
+            all.add(micros);
+            longest.accumulateAndGet(micros, Math::max);
+            if (isCalm) {
+                calm.add(micros);
+            }
+        }
+    }
+
+    private final List<InetSocketAddress> nodes;
+    private final Map<Kind, Tally> tallies = new EnumMap<>(Kind.class);
+    private final List<Thread> threads = new ArrayList<>();
+    private final AtomicLong next = new AtomicLong();
+    private volatile double perNano = 1; // all are late, and nobody waits
+    private volatile long start;
+    private volatile boolean isHealed;
+    private volatile long troubleUntil;
+    private volatile boolean closed;
+
+    /** Users of these nodes, who begin at once. */
+    SteadyLoad(List<InetSocketAddress> nodes) {
+        this.nodes = nodes;
+        for (Kind kind : Kind.values()) {
+            tallies.put(kind, new Tally());
+        }
+    }
+
+    /** Finds out how many requests a second are answered, and goes on with a part of that. */
+    double begin(double part, int seconds) throws InterruptedException {
+        start = System.nanoTime();
+        for (int i = 0; i < CONNECTIONS; i++) {
+            SplittableRandom random = new SplittableRandom(i);
+            Thread thread = new Thread(() -> run(random), "user-" + i);
+            thread.start();
+            threads.add(thread);
+        }
+        while (next.get() < KEYS) {
+            TimeUnit.MILLISECONDS.sleep(100);
+        }
+        double rate = most(seconds) * part;
+        tallies.replaceAll((kind, tally) -> new Tally());
+        start = System.nanoTime() - (long) (next.get() / rate * 1e9);
+        perNano = rate / 1e9;
+        trouble();
+        heal();
+        return rate;
+    }
+
+    /** How many requests a second are answered where nobody waits before asking again, after as long to warm up. */
+    double most(int seconds) throws InterruptedException {
+        start = System.nanoTime();
+        perNano = 1;
+        TimeUnit.SECONDS.sleep(seconds);
+        long before = next.get();
+        TimeUnit.SECONDS.sleep(seconds);
+        return (next.get() - before) / (double) seconds;
+    }
+
+    /** Something goes wrong now, which is over when it is healed and no request is late any more. */
+    void trouble() {
+        isHealed = false;
+        troubleUntil = start + Long.MAX_VALUE / 2;
+    }
+
+    void heal() {
+        isHealed = true;
+    }
+
+    /** If there is a load, goes on with it until a minute has passed since a time. */
+    void awaitMinute(long since) throws InterruptedException {
+        if (!threads.isEmpty()) {
+            TimeUnit.NANOSECONDS.sleep(since + TimeUnit.MINUTES.toNanos(1) - System.nanoTime());
+        }
+    }
+
+    private void run(SplittableRandom random) {
+        ServerConnection[] connection = new ServerConnection[1];
+        int node = random.nextInt(nodes.size());
+        while (!closed) {
+            long number = next.getAndIncrement();
+            long due = start + (long) (number / perNano);
+            if (isHealed && due - System.nanoTime() > 0) {
+                isHealed = false;
+                troubleUntil = due;
+            }
+            for (long left = due - System.nanoTime(); left > 0 && !closed; left = due - System.nanoTime()) {
+                LockSupport.parkNanos(left);
+            }
+            Kind kind = number < KEYS ? Kind.WRITE : Kind.of(number);
+            Tally tally = tallies.get(kind);
+            boolean isDone = false;
+            for (int i = 0; i < TRIES && !isDone && !closed; i++) {
+                if (i > 0) {
+                    node = (node + 1) % nodes.size();
+                    LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos((long) FIRST_PAUSE_MILLIS << i - 1));
+                }
+                isDone = ask(connection, nodes.get(node), kind, number < KEYS ? number : random.nextInt(KEYS));
+            }
+            if (isDone) {
+                tally.add((System.nanoTime() - due) / 1_000, due - troubleUntil >= 0);
+            } else if (!closed) {
+                tally.failed.incrementAndGet();
+            }
+        }
+        close(connection[0]);
+    }
+
+    private static boolean ask(@Nullable ServerConnection[] connection, InetSocketAddress node, Kind kind, long which) {
+        try {
+            if (connection[0] == null) {
+                connection[0] = new ServerConnection(node, true, ANSWER_MILLIS);
+            }
+            String key = "/kv/steady-" + which + " HTTP/1.1\r\nHost: localhost\r\nX-Consistency-Level: " + kind.level
+                    + "\r\n";
+            Answer answer = connection[0].call(
+                    kind.verb.equals("read")
+                            ? new Request("GET " + key + "\r\n")
+                            : new Request(
+                                    "PUT " + key + "Content-Length: " + LENGTH + "\r\n\r\n", new byte[LENGTH], ""));
+            if (answer.isDone() || answer.status() == 202) {
+                return true;
+            }
+        } catch (IOException | AssertionError e) {
+            // The next node is asked.
+        }
+        close(connection[0]);
+        connection[0] = null;
+        return false;
+    }
+
+    private static void close(@Nullable ServerConnection connection) {
+        try {
+            if (connection != null) {
+                connection.close();
+            }
+        } catch (IOException e) {
+            // It is given up anyway.
+        }
+    }
+
+    /** How everybody has fared, as a table; empty if there is no load. */
+    String report() {
+        if (threads.isEmpty()) {
+            return "";
+        }
+        StringBuilder table = new StringBuilder("| | requests | answered | p95 | longest | outside failovers "
+                + "| p50 | p95 | p99 |\n|---|--:|--:|--:|--:|--:|--:|--:|--:|\n");
+        tallies.forEach((kind, tally) -> {
+            long answered = tally.all.count();
+            long all = answered + tally.failed.get();
+            table.append(String.format(
+                    "| %s at `%s` | %,d | %.4f %% | %.1f ms | %.1f s | %.0f %% | %.1f ms | %.1f ms | %.1f ms |%n",
+                    kind.verb,
+                    kind.level,
+                    all,
+                    100.0 * answered / Math.max(1, all),
+                    tally.all.percentile(0.95),
+                    tally.longest.get() / 1e6,
+                    100.0 * tally.calm.count() / Math.max(1, all),
+                    tally.calm.percentile(0.5),
+                    tally.calm.percentile(0.95),
+                    tally.calm.percentile(0.99)));
+        });
+        return table.toString();
+    }
+
+    @Override
+    public void close() {
+        closed = true;
+        for (Thread thread : threads) {
+            LockSupport.unpark(thread);
+            try {
+                thread.join();
+            } catch (InterruptedException e) {
+                Thread.currentThread().interrupt();
+            }
+        }
+    }
+}

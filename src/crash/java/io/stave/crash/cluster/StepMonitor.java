@@ -1,0 +1,80 @@
+package io.stave.crash.cluster;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
+
+/** Learns from the nodes of a cluster which {@link Steps} they take, and holds one of them before a step. */
+final class StepMonitor {
+
+    private final List<TestNode> nodes;
+    private int rounds;
+
+    StepMonitor(List<TestNode> nodes) {
+        this.nodes = nodes;
+    }
+
+    /** Has each node note its steps from now on. */
+    void begin() throws IOException {
+        for (TestNode node : nodes) {
+            Path unused = Files.writeString(node.switches().resolve(Steps.NOTED), "");
+        }
+    }
+
+    /** Ends that, and returns the steps of all nodes, and how often the one has taken each that did so most. */
+    Map<String, Long> end() throws IOException {
+        Map<String, Long> steps = new TreeMap<>();
+        for (TestNode node : nodes) {
+            Path file = node.switches().resolve(Steps.NOTED);
+            Files.readAllLines(file).stream()
+                    .collect(Collectors.groupingBy(step -> step, Collectors.counting()))
+                    .forEach((step, times) -> steps.merge(step, times, Math::max));
+            Files.delete(file);
+        }
+        return steps;
+    }
+
+    /** Has each node stop that comes to one of some steps for the nth time, just before it. */
+    void hold(Map<String, Integer> steps) throws IOException {
+        List<String> orders = steps.entrySet().stream()
+                .map(step -> Steps.order(step.getKey(), step.getValue()))
+                .collect(Collectors.toList());
+        orders.add("round " + rounds++); // so that nodes count anew
+        for (TestNode node : nodes) {
+            Path unused = Files.write(node.switches().resolve(Steps.HOLD), orders);
+        }
+    }
+
+    /** A node, and the step before which it is held. */
+    record Held(int node, String step) {}
+
+    /** The first that is held now; null if none is. */
+    @Nullable
+    Held held() throws IOException {
+        for (int node = 0; node < nodes.size(); node++) {
+            Path file = nodes.get(node).switches().resolve(Steps.HELD);
+            String step = Files.exists(file) ? Files.readString(file) : "";
+            if (!step.isEmpty()) {
+                return new Held(node, step);
+            }
+        }
+        return null;
+    }
+
+    /** Lets a node go on to the next step that it is to be held at. */
+    void pass(Held held) throws IOException {
+        nodes.get(held.node).turnOff(Steps.HELD);
+    }
+
+    /** Has no node be held any more. */
+    void release() throws IOException {
+        for (TestNode node : nodes) {
+            node.turnOff(Steps.HOLD, Steps.HELD);
+        }
+    }
+}

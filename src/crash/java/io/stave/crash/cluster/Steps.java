@@ -1,0 +1,91 @@
+package io.stave.crash.cluster;
+
+import java.io.IOException;
+import java.nio.file.FileAlreadyExistsException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.TimeUnit;
+
+/**
+ * What a node does one after the other while a cluster is changed: rules of {@code steps.btm} tell each step here. A
+ * test learns them, and may hold a node just before one of them. Public, for Byteman calls it.
+ */
+public final class Steps {
+
+    /** While this file is there, steps are noted in it. */
+    static final String NOTED = "steps";
+
+    /** This file names steps before which a node is held, each at which occurrence, until the file is gone. */
+    static final String HOLD = "hold";
+
+    /** Is made by the node that is held, and names the step. */
+    static final String HELD = "held";
+
+    private static final Path DIRECTORY = Path.of(System.getProperty("stave.crash.switches", "no-switches"));
+
+    /** Requests that nodes send all the time, whatever happens. */
+    private static final Set<String> USUAL =
+            Set.of("state", "members", "shards", "is-member", "hand-offs", "keep-hand-off", "find");
+
+    // Guarded by the class: the last orders, and how often each step has come since they were given.
+    private static List<String> orders = List.of();
+    private static final Map<String, Integer> MET = new HashMap<>();
+
+    private Steps() {}
+
+    /** What {@link #HOLD} has for the nth occurrence of a step. */
+    static String order(String step, int nth) {
+        return nth + " " + step;
+    }
+
+    private static synchronized boolean isMet(List<String> now, String name) {
+        if (!now.equals(orders)) {
+            orders = now;
+            MET.clear();
+        }
+        return now.contains(order(name, MET.merge(name, 1, Integer::sum)));
+    }
+
+    /** A node is about to answer a request of another one, or has done what it asks. */
+    public static void request(String when, String name) {
+        if (!USUAL.contains(name)) {
+            reach(when + " " + name);
+        }
+    }
+
+    /** A node is about to force or delete a file. */
+    public static void file(String what, Path file) {
+        reach(what + " " + file.getFileName());
+    }
+
+    /** A node is about to do something. */
+    public static void reach(String step) {
+        String name = step.replaceAll("[0-9]+", "#"); // of a shard, a node or a copy
+        try {
+            if (Files.exists(DIRECTORY.resolve(NOTED))) {
+                Path unused = Files.writeString(DIRECTORY.resolve(NOTED), name + "\n", StandardOpenOption.APPEND);
+            }
+            Path hold = DIRECTORY.resolve(HOLD);
+            if (!Files.exists(hold)) {
+                return;
+            }
+            if (isMet(Files.readAllLines(hold), name)) {
+                Path held = Files.writeString(DIRECTORY.resolve(HELD), name, StandardOpenOption.CREATE_NEW);
+                while (Files.exists(hold) && Files.exists(held)) {
+                    TimeUnit.MILLISECONDS.sleep(1);
+                }
+            }
+        } catch (FileAlreadyExistsException e) {
+            // Another thread is held.
+        } catch (IOException e) {
+            // The file is being deleted.
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+        }
+    }
+}

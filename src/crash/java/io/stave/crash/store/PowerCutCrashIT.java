@@ -1,0 +1,43 @@
+package io.stave.crash.store;
+
+import io.stave.Proof;
+import io.stave.crash.support.Namespace;
+import io.stave.crash.support.Scratch;
+import java.time.Duration;
+import java.util.List;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.MethodSource;
+
+/**
+ * Power cuts on real file systems while the store writes in SYNC: what was acknowledged, or seen by a reader, is there
+ * after the next mount (I1, I2). Needs root, {@code xfsprogs} and {@code e2fsprogs}. {@code -Dstave.crash.cuts=1000}
+ * makes it a campaign.
+ */
+@Tag("proof")
+class PowerCutCrashIT {
+
+    private static final Duration PATIENCE_PER_CUT = Duration.ofMinutes(10);
+
+    private final int cuts = Integer.getInteger("stave.crash.cuts", Proof.of(1, 15, 500));
+    private final long seed = Long.getLong("stave.crash.seed", System.nanoTime());
+
+    static List<String> fileSystems() {
+        return Proof.some(List.of("ext4", "xfs"), 2);
+    }
+
+    @ParameterizedTest
+    @MethodSource("fileSystems")
+    void everyAcknowledgedWriteSurvivesPowerLoss(String fileSystem) throws Exception {
+        Scratch scratch = Scratch.create("power-" + fileSystem);
+        Namespace.run(
+                PowerCuts.class,
+                PATIENCE_PER_CUT.multipliedBy(cuts + 1L),
+                List.of("mount", "umount", "mkfs." + fileSystem, "xfs_io"),
+                fileSystem,
+                String.valueOf(cuts),
+                String.valueOf(seed),
+                scratch.path().toString());
+        scratch.delete();
+    }
+}

@@ -1,0 +1,69 @@
+package io.stave.crash.support;
+
+import java.util.Map;
+import java.util.Set;
+
+/**
+ * The errors of the pages that clients of a cluster may meet. Another one is a mistake of the server's, or of the
+ * test's.
+ */
+public final class KnownErrors {
+
+    public static final String UNKNOWN = "OUTCOME_UNKNOWN";
+    public static final String CROSS_SLOT = "CROSS_SLOT";
+
+    private static final String ERROR = "\"error\":\"";
+
+    /** The codes that a status may have. */
+    public static final Map<Integer, Set<String>> HTTP = Map.of(
+            401, Set.of("UNAUTHORIZED"), // a node that joins does not know the tokens yet
+            404, Set.of("KEY_NOT_FOUND"),
+            409, Set.of(UNKNOWN, CROSS_SLOT),
+            410, Set.of("CHANGES_LOST"),
+            412, Set.of("PRECONDITION_FAILED"),
+            422, Set.of("IDEMPOTENCY_KEY_REUSED"),
+            503, Set.of("BUSY", "UNAVAILABLE", "NOT_READY"),
+            507, Set.of("DISK_FULL"));
+
+    /** How errors of the Redis protocol begin, and the codes that mean the same. */
+    public static final Map<String, String> REDIS = Map.of(
+            "-TRYAGAIN", "BUSY",
+            "-LOADING", "UNAVAILABLE",
+            "-EXECABORT", "UNAVAILABLE",
+            "-MISCONF", "DISK_FULL",
+            "-NOAUTH", "UNAUTHORIZED",
+            "-CROSSSLOT", CROSS_SLOT);
+
+    private KnownErrors() {}
+
+    /** The code of an answer with a status; empty if it has none. */
+    public static String ofHttp(int status, String answer) {
+        int start = answer.indexOf(ERROR) + ERROR.length();
+        String code = start < ERROR.length() ? "" : answer.substring(start, answer.indexOf('"', start));
+        Set<String> known = HTTP.get(status);
+        if (known == null || !code.isEmpty() && !known.contains(code)) {
+            throw new AssertionError(answer);
+        }
+        return code;
+    }
+
+    public static String ofRedis(String line) {
+        if (line.startsWith("-ERR") && line.contains("may have taken effect or not")) {
+            return UNKNOWN;
+        }
+        String code = REDIS.get(line.split(" ")[0]);
+        if (code == null) {
+            throw new AssertionError(line);
+        }
+        return code;
+    }
+
+    /** The status that HTTP has for a code. */
+    public static int status(String code) {
+        return HTTP.entrySet().stream()
+                .filter(status -> status.getValue().contains(code))
+                .findFirst()
+                .orElseThrow()
+                .getKey();
+    }
+}

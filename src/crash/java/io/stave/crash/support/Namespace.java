@@ -1,0 +1,91 @@
+package io.stave.crash.support;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
+
+import java.io.File;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Runs a test's main class in a JVM with a private mount namespace: what it mounts nobody else sees, and it is gone
+ * with the JVM. Where that is not possible the test is skipped, and says why.
+ */
+public final class Namespace {
+
+    private static final List<String> UNSHARE = List.of("unshare", "-m", "--propagation", "private");
+
+    /**
+     * Also gives it a network and processes of its own: all of them end with the first, however that ends, and with
+     * them the network.
+     */
+    public static final List<String> MACHINE =
+            List.of("unshare", "-m", "--propagation", "private", "-n", "-p", "--fork", "--kill-child", "--mount-proc");
+
+    /** Exit code of a main class that could not mount, so that nothing was tested. */
+    public static final int CANNOT_MOUNT = 77;
+
+    private Namespace() {}
+
+    /** Runs {@code main} to its end, which must be a good one, and prints what it has to say. */
+    public static void run(Class<?> main, Duration patience, List<String> tools, String... arguments) throws Exception {
+        require(tools);
+        try (Jvm jvm = Jvm.start(UNSHARE, main, List.of(), Arrays.asList(arguments))) {
+            int exit = jvm.join(patience);
+            if (exit == CANNOT_MOUNT) {
+                skip("this root may not mount:\n" + jvm.output());
+            }
+            assertEquals(0, exit, jvm::output);
+            System.out.println(jvm.output());
+        }
+    }
+
+    private static void require(List<String> tools) throws IOException, InterruptedException {
+        if (!"root".equals(System.getProperty("user.name"))) {
+            skip("it needs root");
+        }
+        for (String tool : tools) {
+            if (!installed(tool)) {
+                skip(tool + " is not installed");
+            }
+        }
+        if (!installed(UNSHARE.get(0))) {
+            skip("unshare is not installed");
+        }
+        if (!works(UNSHARE)) {
+            skip("this root may not make a mount namespace");
+        }
+    }
+
+    /** Why there cannot be a {@link #MACHINE} here; null if there can. */
+    public static @Nullable String obstacle(List<String> tools) throws IOException, InterruptedException {
+        for (String tool : tools) {
+            if (!installed(tool)) {
+                return tool + " is not installed";
+            }
+        }
+        return installed(MACHINE.get(0)) && works(MACHINE) ? null : "it needs root, and namespaces";
+    }
+
+    private static boolean works(List<String> prefix) throws IOException, InterruptedException {
+        List<String> command = new ArrayList<>(prefix);
+        command.add("true");
+        return new ProcessBuilder(command).redirectErrorStream(true).start().waitFor() == 0;
+    }
+
+    private static boolean installed(String tool) {
+        return Arrays.stream(System.getenv("PATH").split(File.pathSeparator))
+                .anyMatch(directory -> Files.isExecutable(Path.of(directory, tool)));
+    }
+
+    private static void skip(String reason) {
+        System.out.println("SKIPPED: " + reason);
+        assumeTrue(false, "skipped: " + reason);
+    }
+}
