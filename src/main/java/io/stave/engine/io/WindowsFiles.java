@@ -118,7 +118,7 @@ final class WindowsFiles {
         }
     }
 
-    private static void move(Path source, Path target, Path reported) throws IOException {
+    static void move(Path source, Path target, Path reported) throws IOException {
         try {
             Files.move(source, target, StandardCopyOption.ATOMIC_MOVE, StandardCopyOption.REPLACE_EXISTING);
         } catch (FileSystemException e) {

@@ -1,19 +1,17 @@
 package io.stave.server.backup;
 
+import io.stave.engine.io.DurableFiles;
 import io.stave.engine.io.FileErrors;
 import io.stave.server.backup.BackupException.Reason;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
-import java.nio.channels.Channels;
-import java.nio.channels.FileChannel;
 import java.nio.file.AccessDeniedException;
 import java.nio.file.FileVisitResult;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.nio.file.SimpleFileVisitor;
-import java.nio.file.StandardCopyOption;
 import java.nio.file.StandardOpenOption;
 import java.nio.file.attribute.BasicFileAttributes;
 import java.time.Duration;
@@ -134,20 +132,14 @@ final class DirectoryTarget implements Target {
     private void write(String name, Writer writer) throws IOException {
         Path file = root.resolve(name);
         Path directory = Objects.requireNonNull(file.toAbsolutePath().getParent(), "it lies in the target");
-        boolean isNew = !Files.exists(directory);
         directory = PrivateDirectory.create(directory);
         Path temporary = directory.resolve(file.getFileName() + "-" + UUID.randomUUID() + TEMPORARY);
         try {
-            try (FileChannel channel =
-                    FileChannel.open(temporary, StandardOpenOption.WRITE, StandardOpenOption.CREATE_NEW)) {
-                writer.write(Channels.newOutputStream(channel));
-                channel.force(true);
+            try (OutputStream out =
+                    Files.newOutputStream(temporary, StandardOpenOption.WRITE, StandardOpenOption.CREATE_NEW)) {
+                writer.write(out);
             }
-            var unused = Files.move(temporary, file, StandardCopyOption.ATOMIC_MOVE);
-            force(directory);
-            if (isNew) {
-                force(root);
-            }
+            DurableFiles.rename(temporary, file);
         } catch (IOException e) {
             try {
                 boolean unused = Files.deleteIfExists(temporary);
@@ -155,13 +147,6 @@ final class DirectoryTarget implements Target {
                 e.addSuppressed(more);
             }
             throw e instanceof NoSuchFileException ? new IOException(FileErrors.describe(e), e) : e;
-        }
-    }
-
-    /** Brings the names in a directory to the disk. */
-    static void force(Path directory) throws IOException {
-        try (FileChannel channel = FileChannel.open(directory, StandardOpenOption.READ)) {
-            channel.force(true);
         }
     }
 

@@ -1,5 +1,6 @@
 package io.stave.server.backup;
 
+import io.stave.engine.io.DurableFiles;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -30,14 +31,14 @@ public final class PrivateDirectory {
             above = Objects.requireNonNull(above.getParent(), "the root is always there");
         }
         if (!above.getFileSystem().supportedFileAttributeViews().contains("posix")) {
-            return Files.createDirectories(directory);
+            return DurableFiles.createDirectories(directory);
         }
         Set<PosixFilePermission> rights = EnumSet.copyOf(OWNER);
         Set<PosixFilePermission> chosen = Files.getPosixFilePermissions(above);
         if (chosen.stream().noneMatch(OTHERS::contains)) {
             rights.addAll(chosen);
         }
-        return Files.createDirectories(directory, PosixFilePermissions.asFileAttribute(rights));
+        return DurableFiles.createDirectories(directory, PosixFilePermissions.asFileAttribute(rights));
     }
 
     /** Has nobody but its owner read a file, also in a directory that others may enter. */

@@ -1,5 +1,6 @@
 package io.stave.server.backup;
 
+import io.stave.engine.io.DurableFiles;
 import io.stave.server.backup.BackupException.Reason;
 import io.stave.server.backup.Target.Item;
 import io.stave.server.replica.ShardUnion;
@@ -11,7 +12,6 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.FileSystemException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.StandardCopyOption;
 import java.nio.file.StandardOpenOption;
 import java.nio.file.attribute.UserPrincipal;
 import java.util.ArrayList;
@@ -79,11 +79,9 @@ public final class Restoration {
             Path tokens = next.resolve(TOKENS);
             if (Files.exists(tokens) && !Files.exists(data.resolve(TOKENS))) {
                 PrivateDirectory.hide(tokens);
-                var unused = Files.move(tokens, data.resolve(TOKENS), StandardCopyOption.ATOMIC_MOVE);
-                DirectoryTarget.force(data);
+                DurableFiles.rename(tokens, data.resolve(TOKENS));
             }
-            var unused = Files.move(next.resolve(STORE), data.resolve(STORE), StandardCopyOption.ATOMIC_MOVE);
-            DirectoryTarget.force(data);
+            DurableFiles.rename(next.resolve(STORE), data.resolve(STORE));
         }
         deleteBut(next, Set.of());
         Files.delete(next);
@@ -194,13 +192,14 @@ public final class Restoration {
                             "the backup cannot be restored, for " + file.path() + " is damaged or missing in "
                                     + repository + "; take another one, which 'stave backup verify' tells");
                 }
+                DurableFiles.sync(path); // also a file from an earlier attempt, which may have ended before its fsync
                 steps.add(file.length());
             });
         } catch (UncheckedIOException e) {
             throw e.getCause();
         }
         for (Path directory : directories) {
-            DirectoryTarget.force(directory);
+            DurableFiles.sync(directory);
         }
     }
 
@@ -208,7 +207,6 @@ public final class Restoration {
         try (FileChannel channel = FileChannel.open(to, StandardOpenOption.CREATE, StandardOpenOption.WRITE)) {
             for (Item copy : copies) {
                 if (repository.copy(copy, () -> Channels.newOutputStream(channel.truncate(0)))) {
-                    channel.force(true);
                     return true;
                 }
             }

@@ -4,6 +4,7 @@ import com.alipay.sofa.jraft.conf.Configuration;
 import com.alipay.sofa.jraft.entity.PeerId;
 import com.google.protobuf.Struct;
 import io.stave.Stave;
+import io.stave.engine.io.DurableFiles;
 import io.stave.server.backup.PrivateDirectory;
 import io.stave.server.cluster.group.Forms;
 import io.stave.server.cluster.group.GroupContext;
@@ -35,7 +36,6 @@ import java.net.InetSocketAddress;
 import java.net.ServerSocket;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.StandardCopyOption;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Base64;
@@ -223,8 +223,7 @@ public final class Founding {
 
     private static void end(Path data, Path next, NodeFile node) throws IOException {
         node.write(next);
-        Path unused = Files.move(next, NodeDirectory.of(data), StandardCopyOption.ATOMIC_MOVE);
-        Directories.force(data);
+        DurableFiles.rename(next, NodeDirectory.of(data));
         NodeDirectory.note(data, node.self());
     }
 }

@@ -3,6 +3,7 @@ package io.stave.server.run;
 import io.micrometer.core.instrument.FunctionCounter;
 import io.micrometer.core.instrument.Gauge;
 import io.micrometer.core.instrument.MeterRegistry;
+import io.stave.engine.io.DurableFiles;
 import io.stave.server.backup.BackupException;
 import io.stave.server.backup.BackupException.Reason;
 import io.stave.server.backup.Checkpoint;
@@ -74,7 +75,7 @@ final class Backups implements Node, AutoCloseable {
         String id = Files.exists(file) ? Files.readString(file).strip() : "";
         if (!id.matches("[0-9a-f]{8}")) {
             id = String.format("%08x", new SecureRandom().nextInt());
-            Path unused = Files.writeString(file, id + "\n");
+            DurableFiles.write(file, id + "\n");
         }
         return id;
     }
@@ -91,7 +92,7 @@ final class Backups implements Node, AutoCloseable {
     @Override
     public void remember(String target) {
         try {
-            Path unused = Files.writeString(data.resolve(TARGET), target + "\n");
+            DurableFiles.write(data.resolve(TARGET), target + "\n");
         } catch (IOException e) {
             LOG.log(Level.DEBUG, "the next start will not miss backups that are gone", e);
         }

@@ -1,7 +1,7 @@
 package io.stave.server.util;
 
+import io.stave.engine.io.DurableFiles;
 import io.stave.server.backup.TextFile;
-import io.stave.server.cluster.machine.Directories;
 import io.stave.server.cluster.node.NodeDirectory;
 import io.stave.server.service.Namespace;
 import io.stave.server.service.ServiceException;
@@ -17,7 +17,6 @@ import java.nio.file.FileSystemException;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
-import java.nio.file.StandardCopyOption;
 import java.nio.file.StandardOpenOption;
 import java.nio.file.attribute.BasicFileAttributes;
 import java.nio.file.attribute.FileAttribute;
@@ -388,19 +387,11 @@ public final class Access {
         Files.createFile(next, own(next));
         Files.write(next, lines.isEmpty() ? List.of("") : lines, StandardCharsets.UTF_8); // see requireWhole
         giveToServer(next);
-        force(next); // an empty file would let everybody in
-        Files.move(next, file, StandardCopyOption.ATOMIC_MOVE, StandardCopyOption.REPLACE_EXISTING);
-        force(Objects.requireNonNull(next.toAbsolutePath().getParent(), "it lies in the server's directory"));
+        DurableFiles.rename(next, file);
     }
 
     private static boolean isPosix(Path file) {
         return file.getFileSystem().supportedFileAttributeViews().contains("posix");
-    }
-
-    private static void force(Path path) throws IOException {
-        if (isPosix(path)) {
-            Directories.force(path);
-        }
     }
 
     /** For its owner alone. */

@@ -62,6 +62,27 @@ public final class PowerCut extends WatchedFileSystem {
         return real;
     }
 
+    /** Receives the fsyncs of {@link DurableFiles}. */
+    @Override
+    synchronized void note(String event, Path real) {
+        super.note(event, real);
+        if (event.endsWith("sync")) {
+            unforced.remove(real);
+        }
+    }
+
+    @Override
+    public void createLink(Path link, Path existing) throws IOException {
+        changeNames(Files.createLink(WatchedPath.real(link), WatchedPath.real(existing)));
+    }
+
+    @Override
+    public void copy(Path source, Path target, CopyOption... options) throws IOException {
+        super.copy(source, target, options);
+        change(WatchedPath.real(target));
+        changeNames(WatchedPath.real(target));
+    }
+
     @Override
     public FileChannel newFileChannel(Path path, Set<? extends OpenOption> options, FileAttribute<?>... attributes)
             throws IOException {

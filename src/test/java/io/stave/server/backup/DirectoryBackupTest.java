@@ -387,7 +387,7 @@ class DirectoryBackupTest extends BackupContract {
         Files.writeString(node.take().data().resolve("tokens"), "token");
         String id = back(node).id();
         PowerCut disk = new PowerCut();
-        Target target = new DirectoryTarget(disk.at(Files.createDirectory(directory.resolve("fresh"))));
+        Target target = new DirectoryTarget(disk.at(directory.resolve("fresh")));
         target.put("backups/list", new byte[1]);
         target.put("files/file", node.take().directory().resolve("1.seg"));
         assertEquals(Set.of(), disk.unforced());

@@ -1,6 +1,6 @@
 package io.stave.server.cluster.group;
 
-import io.stave.server.cluster.machine.Directories;
+import io.stave.engine.io.DurableFiles;
 import io.stave.server.replica.Replica;
 import java.io.IOException;
 import java.nio.file.DirectoryStream;
@@ -55,7 +55,7 @@ public final class ReplicaFiles {
 
     /** Gives the files of a store that nobody writes second names in another directory. */
     static void link(Path store, Path into) throws IOException {
-        Path made = Files.createDirectories(into);
+        Path made = DurableFiles.createDirectories(into);
         try (DirectoryStream<Path> files = Files.newDirectoryStream(store)) {
             for (Path file : files) {
                 String name = file.getFileName().toString();
@@ -64,10 +64,10 @@ public final class ReplicaFiles {
                     Files.createLink(to, file);
                 } else if (!LEFT_OUT.contains(name)) {
                     Files.copy(file, to);
-                    Directories.force(to);
+                    DurableFiles.sync(to);
                 }
             }
         }
-        Directories.force(made);
+        DurableFiles.sync(made);
     }
 }

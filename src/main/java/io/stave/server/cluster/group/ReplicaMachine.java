@@ -14,6 +14,7 @@ import com.alipay.sofa.jraft.storage.snapshot.SnapshotReader;
 import com.alipay.sofa.jraft.storage.snapshot.SnapshotWriter;
 import io.stave.Stave;
 import io.stave.StaveException;
+import io.stave.engine.io.DurableFiles;
 import io.stave.server.cluster.machine.Directories;
 import io.stave.server.cluster.machine.Progress;
 import io.stave.server.replica.Replica;
@@ -24,7 +25,6 @@ import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -285,9 +285,8 @@ public final class ReplicaMachine extends StateMachineAdapter {
             Directories.delete(next);
             Directories.delete(old);
             var unused = Stave.restore(checkpoint, next);
-            Files.move(data, old);
-            Files.move(next, data);
-            Directories.force(root);
+            DurableFiles.rename(data, old);
+            DurableFiles.rename(next, data);
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }

@@ -12,6 +12,7 @@ import com.alipay.sofa.jraft.storage.snapshot.SnapshotReader;
 import com.alipay.sofa.jraft.storage.snapshot.SnapshotWriter;
 import com.alipay.sofa.jraft.storage.snapshot.local.LocalSnapshotMetaTable;
 import com.alipay.sofa.jraft.storage.snapshot.local.LocalSnapshotStorage;
+import io.stave.engine.io.DurableFiles;
 import io.stave.server.cluster.machine.Directories;
 import io.stave.server.cluster.machine.FileDigest;
 import io.stave.server.cluster.wire.FileTransfer;
@@ -137,7 +138,7 @@ final class ReplicaSnapshots extends LocalSnapshotStorage {
         try (DirectoryStream<Path> found = Files.newDirectoryStream(directory, ARRIVING + "*")) {
             for (Path earlier : found) {
                 if (!Files.exists(wanted)) {
-                    var unused = Files.move(earlier, wanted);
+                    DurableFiles.rename(earlier, wanted);
                 }
             }
         }
@@ -201,7 +202,7 @@ final class ReplicaSnapshots extends LocalSnapshotStorage {
         if (writer == null) {
             throw new IOException("no snapshot can be begun in " + directory);
         }
-        Path root = Path.of(writer.getPath());
+        Path root = directory.resolve(Path.of(writer.getPath()).getFileName());
         Set<Path> directories = new HashSet<>(Set.of(root));
         for (File file : table.getFilesList()) {
             Path path = root.resolve(file.getName()).normalize();
@@ -213,7 +214,7 @@ final class ReplicaSnapshots extends LocalSnapshotStorage {
             boolean unused = writer.addFile(file.getName(), file.getMeta());
         }
         for (Path one : directories) {
-            Directories.force(one);
+            DurableFiles.sync(one);
         }
         boolean unused = writer.saveMeta(table.getMeta());
         writer.close();

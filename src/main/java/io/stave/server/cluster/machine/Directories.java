@@ -1,10 +1,8 @@
 package io.stave.server.cluster.machine;
 
 import java.io.IOException;
-import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.StandardOpenOption;
 import java.util.Comparator;
 import java.util.List;
 import java.util.stream.Stream;
@@ -13,13 +11,6 @@ import java.util.stream.Stream;
 public final class Directories {
 
     private Directories() {}
-
-    /** Brings a file, or the names in a directory, to the disk. */
-    public static void force(Path path) throws IOException {
-        try (FileChannel channel = FileChannel.open(path, StandardOpenOption.READ)) {
-            channel.force(true);
-        }
-    }
 
     /** Deletes a directory with all that is in it, if it is there. */
     public static void delete(Path directory) throws IOException {

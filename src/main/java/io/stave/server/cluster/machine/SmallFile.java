@@ -1,12 +1,11 @@
 package io.stave.server.cluster.machine;
 
+import io.stave.engine.io.DurableFiles;
 import java.io.IOException;
 import java.io.Reader;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.StandardCopyOption;
-import java.util.Objects;
 import java.util.Properties;
 
 /**
@@ -31,10 +30,6 @@ public final class SmallFile {
 
     /** Replaces the file; the new one is on the disk when this returns. */
     public static void write(Path file, String lines) throws IOException {
-        Path next = file.resolveSibling(file.getFileName() + ".new");
-        Path unused = Files.writeString(next, lines);
-        Directories.force(next);
-        Path unusedToo = Files.move(next, file, StandardCopyOption.ATOMIC_MOVE, StandardCopyOption.REPLACE_EXISTING);
-        Directories.force(Objects.requireNonNull(file.toAbsolutePath().getParent(), "it lies in a directory"));
+        DurableFiles.write(file, lines);
     }
 }

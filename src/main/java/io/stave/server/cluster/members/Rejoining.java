@@ -2,6 +2,7 @@ package io.stave.server.cluster.members;
 
 import com.alipay.sofa.jraft.entity.PeerId;
 import com.google.protobuf.Struct;
+import io.stave.engine.io.DurableFiles;
 import io.stave.server.cluster.group.Forms;
 import io.stave.server.cluster.machine.Directories;
 import io.stave.server.cluster.node.NodeDirectory;
@@ -104,7 +105,7 @@ public final class Rejoining {
                 if (!KEPT.contains(one.getFileName().toString())) {
                     Path to = old.resolve(one.getFileName());
                     Directories.delete(to);
-                    Path unused = Files.move(one, to);
+                    DurableFiles.rename(one, to);
                 }
             }
         }
@@ -112,8 +113,7 @@ public final class Rejoining {
                 node.self().getEndpoint(), ThreadLocalRandom.current().nextInt(1, Integer.MAX_VALUE));
         NodeFile next = new NodeFile(self, node.members(), "", State.JOINING, node.epochs());
         next.write(root);
-        Files.delete(root.resolve(NodeDirectory.FORGOTTEN));
-        Directories.force(root);
+        DurableFiles.delete(root.resolve(NodeDirectory.FORGOTTEN));
         return next;
     }
 

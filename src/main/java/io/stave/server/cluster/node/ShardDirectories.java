@@ -1,6 +1,7 @@
 package io.stave.server.cluster.node;
 
 import com.alipay.sofa.jraft.entity.PeerId;
+import io.stave.engine.io.DurableFiles;
 import io.stave.server.cluster.machine.Directories;
 import java.io.IOException;
 import java.lang.System.Logger;
@@ -26,7 +27,6 @@ public final class ShardDirectories {
     private static final String NEW = ".new";
     private static final String GIVEN_UP = ".gone";
 
-    private final Path root;
     private final Path all;
 
     /**
@@ -35,7 +35,6 @@ public final class ShardDirectories {
      * @param root the directory of this node's part of the cluster
      */
     public ShardDirectories(Path root) {
-        this.root = root;
         this.all = root.resolve("shards");
     }
 
@@ -90,18 +89,13 @@ public final class ShardDirectories {
     public Path begin(int number, PeerId name) throws IOException {
         Path next = all.resolve(number + NEW);
         Directories.delete(next);
-        Path made = Files.createDirectories(next);
-        Path written = Files.writeString(made.resolve(NAME), name.toString());
-        Directories.force(written);
+        Path made = DurableFiles.createDirectories(next);
+        DurableFiles.write(made.resolve(NAME), name.toString());
         return made;
     }
 
     public void end(int number, Path next) throws IOException {
-        Directories.force(next);
-        Path made = Files.move(next, of(number));
-        Directories.force(made);
-        Directories.force(all);
-        Directories.force(root);
+        DurableFiles.rename(next, of(number));
     }
 
     /** Deletes a replica, if it is there. */
@@ -109,9 +103,8 @@ public final class ShardDirectories {
         if (Files.exists(of(number))) {
             Path gone = givenUp(number);
             Directories.delete(gone);
-            Path moved = Files.move(of(number), gone);
-            Directories.force(all);
-            Directories.empty(moved);
+            DurableFiles.rename(of(number), gone);
+            Directories.empty(gone);
         }
     }
 }

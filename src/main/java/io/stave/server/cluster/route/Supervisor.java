@@ -4,9 +4,9 @@ import io.stave.CorruptionException;
 import io.stave.StaveException;
 import io.stave.StoreHealth;
 import io.stave.StoreListener;
+import io.stave.engine.io.DurableFiles;
 import io.stave.server.cluster.group.GroupContext;
 import io.stave.server.cluster.group.Member;
-import io.stave.server.cluster.machine.Directories;
 import io.stave.server.cluster.node.NodeDirectory;
 import io.stave.server.replica.Log;
 import io.stave.server.service.ServiceException;
@@ -266,9 +266,7 @@ public final class Supervisor implements AutoCloseable {
         LOG.log(Level.ERROR, "this node stops, for " + why + remedy());
         Path file = context.root().resolve(VERDICT);
         try {
-            Path unused = Files.writeString(file, why);
-            Directories.force(file);
-            Directories.force(context.root());
+            DurableFiles.write(file, why);
         } catch (IOException e) {
             LOG.log(Level.WARNING, "that could not be written to " + file + ": " + e.getMessage());
         }

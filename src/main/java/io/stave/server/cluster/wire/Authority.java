@@ -1,6 +1,6 @@
 package io.stave.server.cluster.wire;
 
-import io.stave.server.cluster.machine.Directories;
+import io.stave.engine.io.DurableFiles;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.math.BigInteger;
@@ -132,7 +132,7 @@ public final class Authority {
         Path written = Files.writeString(
                 Files.createFile(file, owner),
                 "-----BEGIN " + what + "-----\n" + text + "\n-----END " + what + "-----\n");
-        Directories.force(written);
+        DurableFiles.sync(written);
     }
 
     public byte[] encodedCertificate() {

@@ -8,7 +8,7 @@ import com.alipay.sofa.jraft.rpc.RpcRequests.GetFileResponse;
 import com.alipay.sofa.jraft.rpc.RpcResponseClosure;
 import com.alipay.sofa.jraft.rpc.RpcResponseClosureAdapter;
 import com.alipay.sofa.jraft.storage.SnapshotThrottle;
-import io.stave.server.cluster.machine.Directories;
+import io.stave.engine.io.DurableFiles;
 import io.stave.server.cluster.machine.FileDigest;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -16,7 +16,6 @@ import java.nio.channels.FileChannel;
 import java.nio.file.DirectoryStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.StandardCopyOption;
 import java.nio.file.StandardOpenOption;
 import java.util.ArrayDeque;
 import java.util.Collection;
@@ -184,7 +183,7 @@ public final class FileTransfer {
                     }
                 }
             }
-            Directories.force(directory);
+            DurableFiles.sync(directory); // an earlier transfer may have ended between a rename and its fsync
         } finally {
             cancel();
         }
@@ -280,7 +279,7 @@ public final class FileTransfer {
                 throw new SourceException(file.name() + " is shorter than the other node says");
             }
             if (arrived / FORCED_BYTES > before / FORCED_BYTES) {
-                channel.force(false);
+                DurableFiles.sync(part(file));
             }
             endIfWhole();
         }
@@ -291,9 +290,8 @@ public final class FileTransfer {
                 if (length > arrived) {
                     int unusedCount = channel.write(ByteBuffer.allocate(1), length - 1); // and zeros before it
                 }
-                channel.force(true);
                 channel.close();
-                var unused = Files.move(part(file), path(file), StandardCopyOption.ATOMIC_MOVE);
+                DurableFiles.rename(part(file), path(file));
             }
         }
     }

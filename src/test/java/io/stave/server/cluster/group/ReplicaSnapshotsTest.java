@@ -25,6 +25,7 @@ import com.alipay.sofa.jraft.storage.snapshot.SnapshotCopier;
 import com.alipay.sofa.jraft.storage.snapshot.SnapshotReader;
 import com.alipay.sofa.jraft.storage.snapshot.SnapshotWriter;
 import com.alipay.sofa.jraft.util.Endpoint;
+import io.stave.engine.io.PowerCut;
 import io.stave.server.cluster.wire.FileTransfer;
 import io.stave.server.cluster.wire.FileTransfer.Wanted;
 import java.io.IOException;
@@ -35,6 +36,7 @@ import java.nio.file.StandardOpenOption;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;
+import java.util.Set;
 import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.BeforeEach;
@@ -135,6 +137,26 @@ class ReplicaSnapshotsTest {
         try (var found = Files.list(root.resolve("here"))) {
             return found.anyMatch(path -> path.getFileName().toString().startsWith("arriving"));
         }
+    }
+
+    @Test
+    void receivedSnapshotIsSyncedBeforeRaftPublishesIt() throws Exception {
+        PowerCut disk = new PowerCut();
+        Path directory = root.resolve("here");
+        here = new ReplicaSnapshots(disk.at(directory), bytes -> bytes, new RaftOptions(), Runnable::run, damage::add);
+        assertTrue(here.init(null));
+        assertTrue(transfer());
+        assertEquals(Set.of(), disk.lost());
+        assertEquals(Set.of(directory), disk.unforced(), "JRaft renames the snapshot and fsyncs this directory");
+    }
+
+    @Test
+    void linkedStoreSurvivesAPowerCut() throws IOException {
+        PowerCut disk = new PowerCut();
+        Files.writeString(root.resolve("store/MANIFEST"), "copied, not linked");
+        ReplicaFiles.link(disk.at(root.resolve("store")), disk.at(root.resolve("copy/data")));
+        assertTrue(Files.exists(root.resolve("copy/data/MANIFEST")));
+        assertEquals(Set.of(), disk.unforced());
     }
 
     @Test

@@ -14,6 +14,7 @@ import com.alipay.sofa.jraft.rpc.RpcResponseClosure;
 import com.alipay.sofa.jraft.storage.FileService;
 import com.alipay.sofa.jraft.storage.io.LocalDirReader;
 import com.google.protobuf.Message;
+import io.stave.engine.io.PowerCut;
 import io.stave.server.cluster.machine.FileDigest;
 import io.stave.server.cluster.wire.FileTransfer.SourceException;
 import io.stave.server.cluster.wire.FileTransfer.Wanted;
@@ -28,6 +29,7 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Optional;
 import java.util.Random;
+import java.util.Set;
 import java.util.concurrent.CancellationException;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -103,6 +105,20 @@ class FileTransferTest {
             bytes += Files.size(there.resolveSibling(file.name()));
         }
         return bytes;
+    }
+
+    @Test
+    void transferredFilesSurviveAPowerCut() throws Exception {
+        PowerCut disk = new PowerCut();
+        here = disk.at(here);
+        bring();
+        assertEquals(Set.of(), disk.lost());
+        assertEquals(Set.of(), disk.unforced());
+
+        Path file = transfer().path(wanted.get(0));
+        Files.move(file, file); // as if the process had died between a rename and its fsync
+        bring();
+        assertEquals(Set.of(), disk.unforced());
     }
 
     @Test

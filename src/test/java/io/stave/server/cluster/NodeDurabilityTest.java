@@ -1,0 +1,51 @@
+package io.stave.server.cluster;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+
+import com.alipay.sofa.jraft.entity.PeerId;
+import io.stave.engine.io.PowerCut;
+import io.stave.server.cluster.machine.SmallFile;
+import io.stave.server.cluster.node.ShardDirectories;
+import io.stave.server.cluster.wire.Authority;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.Map;
+import java.util.Set;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** The files that a node keeps outside its stores survive a power cut. */
+class NodeDurabilityTest {
+
+    private final PowerCut disk = new PowerCut();
+
+    @TempDir
+    private Path root;
+
+    private void assertDurable() {
+        assertEquals(Set.of(), disk.lost());
+        assertEquals(Set.of(), disk.unforced());
+    }
+
+    @Test
+    void smallFile() throws IOException {
+        SmallFile.write(disk.at(root.resolve("run")), "number = 1");
+        assertEquals(Map.of("number", "1"), SmallFile.read(root.resolve("run")));
+        assertDurable();
+    }
+
+    @Test
+    void creationAndRemovalOfAShard() throws IOException {
+        ShardDirectories shards = new ShardDirectories(disk.at(root));
+        shards.end(1, shards.begin(1, PeerId.parsePeer("127.0.0.1:1:2")));
+        assertDurable();
+        shards.giveUp(1);
+        assertDurable();
+    }
+
+    @Test
+    void certificateAuthority() throws IOException {
+        Authority.create().write(disk.at(root));
+        assertEquals(Set.of(root), disk.unforced(), "the caller fsyncs the directory by renaming it");
+    }
+}
