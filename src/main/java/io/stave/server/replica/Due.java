@@ -3,7 +3,6 @@ package io.stave.server.replica;
 import io.stave.Entry;
 import io.stave.Range;
 import io.stave.Stave;
-import io.stave.server.replica.codec.Answer;
 import io.stave.server.replica.codec.StoredForm;
 import io.stave.server.service.Command;
 import io.stave.server.service.Command.Put;
@@ -69,8 +68,8 @@ public record Due(Key key, long timeOfDay, long ofLog) {
     }
 
     /** {@return what remembers the keys that a transaction of the log lets expire at a time of day; null if none} */
-    public static @Nullable Transaction remember(Transaction transaction, Answer answer, Times times) {
-        List<Due> all = answer.outcome() == null ? List.of() : of(transaction, answer.outcome(), times);
+    public static @Nullable Transaction remember(Transaction transaction, Outcome outcome, Times times) {
+        List<Due> all = of(transaction, outcome, times);
         return all.isEmpty() ? null : remember(all, times);
     }
 

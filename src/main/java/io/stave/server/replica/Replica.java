@@ -9,9 +9,9 @@ import io.stave.Stave;
 import io.stave.StaveException;
 import io.stave.StoreListener;
 import io.stave.engine.io.RetainingClock;
-import io.stave.server.replica.codec.Answer;
 import io.stave.server.replica.codec.TransactionForm;
 import io.stave.server.replica.feed.KeyChange;
+import io.stave.server.service.Attempt;
 import io.stave.server.service.Command.RaiseVersions;
 import io.stave.server.service.Key;
 import io.stave.server.service.KeyValueService;
@@ -241,7 +241,7 @@ public final class Replica extends ReplicaReads implements AutoCloseable {
      * @return what became of it, to be told after the commit
      * @throws RuntimeException if this node cannot say what became of it; it has to stop applying, and be opened again
      */
-    public Answer apply(long index, ByteBuffer entry) {
+    public Attempt<Outcome> apply(long index, ByteBuffer entry) {
         TransactionForm.Stamped stamped = TransactionForm.decode(entry);
         LogRound current = (LogRound) round;
         if (current == null) {
@@ -254,7 +254,7 @@ public final class Replica extends ReplicaReads implements AutoCloseable {
         current.at(next.time(), next.version(), stamped.notes(), next.isFollowed(next.time()));
         Transaction transaction = stamped.transaction();
         if (!next.slots().has(transaction)) {
-            return Answer.refused(moved());
+            return Attempt.failed(moved());
         }
         try {
             Outcome outcome = current.apply(transaction);
@@ -268,12 +268,12 @@ public final class Replica extends ReplicaReads implements AutoCloseable {
                         Value.number(current.get(Times.BEHIND)),
                         Math.max(next.followed(), expiry(current, transaction)));
             }
-            return Answer.of(outcome);
+            return Attempt.done(outcome);
         } catch (ServiceException e) {
             if (e.reason() == Reason.DAMAGED) {
                 throw e;
             }
-            return Answer.refused(e);
+            return Attempt.failed(e);
         }
     }
 

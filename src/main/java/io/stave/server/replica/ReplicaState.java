@@ -8,7 +8,6 @@ import io.stave.Options;
 import io.stave.Range;
 import io.stave.Stave;
 import io.stave.WriteOptions;
-import io.stave.server.replica.codec.Answer;
 import io.stave.server.replica.codec.StoredForm;
 import io.stave.server.service.Command;
 import io.stave.server.service.Command.RaiseVersions;
@@ -19,6 +18,7 @@ import io.stave.server.service.ServiceException.Reason;
 import io.stave.server.service.Slots;
 import io.stave.server.service.Times;
 import io.stave.server.service.Transaction;
+import io.stave.server.service.Transaction.Outcome;
 import io.stave.server.service.Value;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
@@ -105,9 +105,9 @@ public record ReplicaState(long index, long time, Slots slots, long epoch, long 
         return ofLog + behind;
     }
 
-    /** {@return what became of a transaction of the log, with its times as the time of day} */
-    public Answer timeOfDay(Answer answer, Transaction transaction) {
-        return answer.outcome() == null ? answer : Answer.of(answer.outcome().ahead(behind, transaction.commands()));
+    /** {@return the outcome of a transaction, with its log times converted to wall-clock times} */
+    public Outcome timeOfDay(Outcome outcome, Transaction transaction) {
+        return outcome.ahead(behind, transaction.commands());
     }
 
     /** {@return the highest version that the entries up to the last one have} */

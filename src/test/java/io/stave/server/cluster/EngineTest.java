@@ -1,8 +1,7 @@
 package io.stave.server.cluster;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
-import static org.junit.jupiter.api.Assertions.assertNotNull;
-import static org.junit.jupiter.api.Assertions.assertNull;
+import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.alipay.sofa.jraft.Status;
@@ -19,9 +18,11 @@ import io.stave.server.cluster.machine.Machine;
 import io.stave.server.cluster.wire.Authority;
 import io.stave.server.cluster.wire.Network;
 import io.stave.server.cluster.wire.TransferPace;
-import io.stave.server.replica.codec.Answer;
+import io.stave.server.service.Attempt;
+import io.stave.server.service.Attempt.Cause;
 import io.stave.server.service.ServiceException;
 import io.stave.server.service.ServiceException.Reason;
+import io.stave.server.service.Transaction.Outcome;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
@@ -52,22 +53,21 @@ class EngineTest {
         }
     }
 
-    private static Answer answer(Status status) {
+    private static Attempt<Outcome> answer(Status status) {
         Proposal proposal = new Proposal(new TransferPace(System::nanoTime));
         proposal.run(status);
-        return proposal.answer().join();
+        return proposal.result().join();
     }
 
     private static Reason refusal(Status status) {
-        ServiceException refusal = answer(status).refusal();
-        assertNotNull(refusal);
+        ServiceException refusal = assertThrows(ServiceException.class, answer(status)::get);
         return refusal.reason();
     }
 
     /** Or it would be sent again, and count twice. */
     @Test
     void onlyAWriteThatTheEngineHasNotTakenLooksAsIfNothingWasDone() {
-        assertNull(answer(new Status(RaftError.EPERM, "Is not leader.")));
+        assertEquals(Attempt.retry(Cause.NOT_LEADER), answer(new Status(RaftError.EPERM, "Is not leader.")));
         assertEquals(Reason.BUSY, refusal(new Status(RaftError.EBUSY, "too many")));
         assertEquals(Reason.OUTCOME_UNKNOWN, refusal(new Status(RaftError.EPERM, "Leader stepped down.")));
         assertEquals(Reason.OUTCOME_UNKNOWN, refusal(new Status(RaftError.ESTATEMACHINE, "failed")));

@@ -21,8 +21,9 @@ import io.stave.server.cluster.wire.Identity;
 import io.stave.server.cluster.wire.Link;
 import io.stave.server.cluster.wire.Listener;
 import io.stave.server.cluster.wire.Network;
-import io.stave.server.replica.codec.Answer;
+import io.stave.server.replica.codec.OutcomeCodec;
 import io.stave.server.replica.codec.TransactionForm;
+import io.stave.server.service.Attempt;
 import io.stave.server.service.Command;
 import io.stave.server.service.Command.SetExpiry;
 import io.stave.server.service.Condition;
@@ -67,8 +68,8 @@ class LateAnswerTest {
             line.fail(next == 1);
             byte[] entry = request.getValue().toByteArray();
             Result result = Result.received(Status.DONE, null, 0, next);
-            context.sendResponse(BytesValue.of(ByteString.copyFrom(
-                    Answer.of(new Outcome(true, -1, List.of(result))).encode())));
+            context.sendResponse(BytesValue.of(
+                    ByteString.copyFrom(OutcomeCodec.encode(Attempt.done(new Outcome(true, -1, List.of(result)))))));
             asked.add(TransactionForm.read(entry));
         }
 

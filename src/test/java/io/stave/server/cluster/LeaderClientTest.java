@@ -20,7 +20,9 @@ import io.stave.server.cluster.route.ShardClient;
 import io.stave.server.cluster.wire.Authority;
 import io.stave.server.cluster.wire.Listener;
 import io.stave.server.cluster.wire.Network;
-import io.stave.server.replica.codec.Answer;
+import io.stave.server.replica.codec.OutcomeCodec;
+import io.stave.server.service.Attempt;
+import io.stave.server.service.Attempt.Cause;
 import io.stave.server.service.Command;
 import io.stave.server.service.Command.Put;
 import io.stave.server.service.Hash;
@@ -32,6 +34,7 @@ import io.stave.server.service.ServiceException;
 import io.stave.server.service.ServiceException.Reason;
 import io.stave.server.service.Transaction;
 import io.stave.server.service.Transaction.Idempotency;
+import io.stave.server.service.Transaction.Outcome;
 import io.stave.server.service.Value;
 import java.io.DataInputStream;
 import java.io.IOException;
@@ -49,23 +52,23 @@ import org.junit.jupiter.api.io.TempDir;
 /** What a node hears of a write that it has passed on. */
 class LeaderClientTest {
 
-    private static Reason refusal(CompletableFuture<Answer> taken) throws IOException {
+    private static Reason refusal(CompletableFuture<Attempt<Outcome>> taken) throws IOException {
         ByteString sent = LeaderService.encode(taken).join();
         ServiceException refusal =
-                Answer.decode(new DataInputStream(sent.newInput())).refusal();
+                assertThrows(ServiceException.class, OutcomeCodec.decode(new DataInputStream(sent.newInput()))::get);
         return refusal.reason();
     }
 
     /** Or it would be sent again, and count twice. */
     @Test
     void aWriteWhoseAnswerIsLostDoesNotLookAsIfNothingWasDone() throws IOException {
-        Answer unsendable = new Answer(null, null);
+        Attempt<Outcome> unsendable = Attempt.done(null);
         assertEquals(Reason.OUTCOME_UNKNOWN, refusal(CompletableFuture.completedFuture(unsendable)));
         assertEquals(Reason.OUTCOME_UNKNOWN, refusal(CompletableFuture.failedFuture(new OutOfMemoryError())));
         ServiceException full = new ServiceException(Reason.DISK_FULL, "nothing was written");
-        assertEquals(Reason.DISK_FULL, refusal(CompletableFuture.completedFuture(Answer.refused(full))));
+        assertEquals(Reason.DISK_FULL, refusal(CompletableFuture.completedFuture(Attempt.failed(full))));
         assertTrue(
-                LeaderService.encode(CompletableFuture.completedFuture(null))
+                LeaderService.encode(CompletableFuture.completedFuture(Attempt.retry(Cause.NOT_LEADER)))
                         .join()
                         .isEmpty(),
                 "it does not lead");
@@ -132,8 +135,8 @@ class LeaderClientTest {
                 @Override
                 public void handleRequest(RpcContext context, BytesValue request) {
                     Reason reason = tries.incrementAndGet() == 1 ? Reason.OUTCOME_UNKNOWN : later.get();
-                    Answer answer = Answer.refused(new ServiceException(reason, "a test wants it"));
-                    context.sendResponse(BytesValue.of(ByteString.copyFrom(answer.encode())));
+                    Attempt<Outcome> answer = Attempt.failed(new ServiceException(reason, "a test wants it"));
+                    context.sendResponse(BytesValue.of(ByteString.copyFrom(OutcomeCodec.encode(answer))));
                 }
 
                 @Override

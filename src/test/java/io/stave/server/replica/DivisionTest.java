@@ -6,8 +6,8 @@ import static org.junit.jupiter.api.Assertions.assertNotNull;
 import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.stave.server.replica.codec.Answer;
 import io.stave.server.replica.codec.TransactionForm;
+import io.stave.server.service.Attempt;
 import io.stave.server.service.Command;
 import io.stave.server.service.Command.Divide;
 import io.stave.server.service.Command.Put;
@@ -21,6 +21,7 @@ import io.stave.server.service.Result;
 import io.stave.server.service.Slots;
 import io.stave.server.service.Times;
 import io.stave.server.service.Transaction;
+import io.stave.server.service.Transaction.Outcome;
 import io.stave.server.service.Value;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
@@ -59,7 +60,7 @@ class DivisionTest {
         byte[] entry = TransactionForm.encode(
                 Transaction.of(command).at(replica.state().times(NOW)));
         TransactionForm.stamp(entry, NOW);
-        Answer answer = replica.apply(replica.applied() + 1, ByteBuffer.wrap(entry));
+        Attempt<Outcome> answer = replica.apply(replica.applied() + 1, ByteBuffer.wrap(entry));
         replica.commit();
         return answer.get().result();
     }
@@ -67,7 +68,7 @@ class DivisionTest {
     private static void tick(Replica replica, long time) {
         byte[] entry = TransactionForm.encode(new Transaction(List.of(), List.of(), false, null));
         TransactionForm.stamp(entry, time);
-        Answer unused = replica.apply(replica.applied() + 1, ByteBuffer.wrap(entry));
+        Attempt<Outcome> unused = replica.apply(replica.applied() + 1, ByteBuffer.wrap(entry));
         replica.commit();
     }
 

@@ -10,8 +10,8 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.stave.server.cluster.node.HandOffStore;
 import io.stave.server.cluster.node.HandOffStore.Item;
-import io.stave.server.replica.codec.Answer;
 import io.stave.server.replica.codec.TransactionForm;
+import io.stave.server.service.Attempt;
 import io.stave.server.service.Command;
 import io.stave.server.service.Command.Delete;
 import io.stave.server.service.Command.Get;
@@ -28,6 +28,7 @@ import io.stave.server.service.ServiceException.Reason;
 import io.stave.server.service.Slots;
 import io.stave.server.service.Transaction;
 import io.stave.server.service.Transaction.Idempotency;
+import io.stave.server.service.Transaction.Outcome;
 import io.stave.server.service.Transaction.Requirement;
 import io.stave.server.service.Value;
 import java.io.IOException;
@@ -75,10 +76,10 @@ class HandOffTest {
     }
 
     /** Has the log bring something so many milliseconds after the start. */
-    private Answer bring(long time, Transaction transaction) {
+    private Attempt<Outcome> bring(long time, Transaction transaction) {
         byte[] entry = TransactionForm.encode(transaction);
         TransactionForm.stamp(entry, START + time, notes);
-        Answer answer = replica.apply(replica.applied() + 1, ByteBuffer.wrap(entry));
+        Attempt<Outcome> answer = replica.apply(replica.applied() + 1, ByteBuffer.wrap(entry));
         replica.commit();
         versions.put(time, replica.applied());
         return answer;
@@ -217,7 +218,7 @@ class HandOffTest {
         for (int time = 4; time < 6; time++) {
             Idempotency once = new Idempotency(Namespace.DEFAULT, new byte[] {(byte) time}, new byte[32]);
             at(time, new Transaction(List.of(new Delete(stays)), List.of(), false, once));
-            Answer noted = bring(time, Transaction.of(new Put(KEY.due(), new byte[] {(byte) time})));
+            Attempt<Outcome> noted = bring(time, Transaction.of(new Put(KEY.due(), new byte[] {(byte) time})));
             Path copy = directory.resolve("copy" + time);
             replica.checkpoint(copy);
             ReplicaState.inherit(copy, replica.offspring().get(0));

@@ -5,8 +5,8 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNotNull;
 import static org.junit.jupiter.api.Assertions.assertNull;
 
-import io.stave.server.replica.codec.Answer;
 import io.stave.server.replica.codec.TransactionForm;
+import io.stave.server.service.Attempt;
 import io.stave.server.service.Command;
 import io.stave.server.service.Command.Delete;
 import io.stave.server.service.Command.Get;
@@ -18,6 +18,7 @@ import io.stave.server.service.Result;
 import io.stave.server.service.Result.Status;
 import io.stave.server.service.Times;
 import io.stave.server.service.Transaction;
+import io.stave.server.service.Transaction.Outcome;
 import io.stave.server.service.Value;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
@@ -39,7 +40,7 @@ class LogTimeTest {
     private static Result apply(Replica replica, long time, Command command) {
         byte[] entry = TransactionForm.encode(Transaction.of(command));
         TransactionForm.stamp(entry, time);
-        Answer answer = replica.apply(replica.applied() + 1, ByteBuffer.wrap(entry));
+        Attempt<Outcome> answer = replica.apply(replica.applied() + 1, ByteBuffer.wrap(entry));
         replica.commit();
         return answer.get().result();
     }
@@ -82,7 +83,7 @@ class LogTimeTest {
         try (Replica replica = new Replica(directory, unused -> new CompletableFuture<>(), Runnable::run)) {
             byte[] entry = TransactionForm.encode(new Transaction(records, List.of(), false, null));
             TransactionForm.stamp(entry, 1_000);
-            Answer unused = replica.apply(1, ByteBuffer.wrap(entry));
+            Attempt<Outcome> unused = replica.apply(1, ByteBuffer.wrap(entry));
             replica.commit();
             Due.Corrections first = replica.correct(1_000, Due.beginning());
             assertEquals(Due.TOGETHER, first.changes().size());

@@ -8,9 +8,10 @@ import io.stave.Entry;
 import io.stave.Range;
 import io.stave.Stave;
 import io.stave.server.cluster.node.HandOffStore.Item;
-import io.stave.server.replica.codec.Answer;
+import io.stave.server.replica.codec.OutcomeCodec;
 import io.stave.server.replica.codec.StoredForm;
 import io.stave.server.replica.codec.TransactionForm;
+import io.stave.server.service.Attempt;
 import io.stave.server.service.Command;
 import io.stave.server.service.Command.Add;
 import io.stave.server.service.Command.AddChunk;
@@ -262,8 +263,7 @@ class ReleasedFormsTest {
 
     private static byte[] answerAgain(byte[] bytes) {
         try {
-            return Answer.decode(new DataInputStream(new ByteArrayInputStream(bytes)))
-                    .encode();
+            return OutcomeCodec.encode(OutcomeCodec.decode(new DataInputStream(new ByteArrayInputStream(bytes))));
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }
@@ -274,10 +274,13 @@ class ReleasedFormsTest {
         Value value = Value.of(bytes("v"), null, TIME, Value.NEVER, 7);
         List<Result> results =
                 List.of(Result.received(Status.DONE, value, 5, 8), Result.received(Status.ABSENT, null, 0, 0));
-        check("answer", Answer.of(new Outcome(true, -1, results)).encode(), ReleasedFormsTest::answerAgain);
+        check(
+                "answer",
+                OutcomeCodec.encode(Attempt.done(new Outcome(true, -1, results))),
+                ReleasedFormsTest::answerAgain);
         check(
                 "answer refusal",
-                Answer.refused(new ServiceException(Reason.BUSY, "why")).encode(),
+                OutcomeCodec.encode(Attempt.failed(new ServiceException(Reason.BUSY, "why"))),
                 ReleasedFormsTest::answerAgain);
     }
 

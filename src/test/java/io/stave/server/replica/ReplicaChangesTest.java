@@ -8,9 +8,9 @@ import io.stave.Options;
 import io.stave.Stave;
 import io.stave.server.replica.ReplicaChanges.Found;
 import io.stave.server.replica.ReplicaChanges.Wanted;
-import io.stave.server.replica.codec.Answer;
 import io.stave.server.replica.codec.TransactionForm;
 import io.stave.server.replica.feed.KeyChange;
+import io.stave.server.service.Attempt;
 import io.stave.server.service.Command;
 import io.stave.server.service.Command.Copy;
 import io.stave.server.service.Command.Delete;
@@ -21,6 +21,7 @@ import io.stave.server.service.Namespace;
 import io.stave.server.service.Slots;
 import io.stave.server.service.Times;
 import io.stave.server.service.Transaction;
+import io.stave.server.service.Transaction.Outcome;
 import io.stave.server.service.Value;
 import java.lang.reflect.Proxy;
 import java.nio.ByteBuffer;
@@ -88,7 +89,7 @@ class ReplicaChangesTest {
     /** Applies entries in batches of any size. */
     private void catchUp(Replica replica, long until, Random random) {
         for (long index = replica.applied() + 1; index <= until; index++) {
-            Answer unused = replica.apply(index, ByteBuffer.wrap(log.get((int) index - 1)));
+            Attempt<Outcome> unused = replica.apply(index, ByteBuffer.wrap(log.get((int) index - 1)));
             if (index == until || random.nextInt(3) == 0) {
                 replica.commit();
             }

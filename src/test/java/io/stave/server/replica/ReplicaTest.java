@@ -11,9 +11,10 @@ import io.stave.Durability;
 import io.stave.Stave;
 import io.stave.StoreListener;
 import io.stave.server.cluster.route.Question;
-import io.stave.server.replica.codec.Answer;
+import io.stave.server.replica.codec.OutcomeCodec;
 import io.stave.server.replica.codec.TransactionForm;
 import io.stave.server.replica.local.LocalStore;
+import io.stave.server.service.Attempt;
 import io.stave.server.service.Command;
 import io.stave.server.service.Command.Add;
 import io.stave.server.service.Command.AddChunk;
@@ -84,8 +85,8 @@ class ReplicaTest {
         return entry;
     }
 
-    private static Answer apply(Replica replica, long index, long time, Command command) {
-        Answer answer = replica.apply(index, ByteBuffer.wrap(entry(time, Transaction.of(command))));
+    private static Attempt<Outcome> apply(Replica replica, long index, long time, Command command) {
+        Attempt<Outcome> answer = replica.apply(index, ByteBuffer.wrap(entry(time, Transaction.of(command))));
         replica.commit();
         return answer;
     }
@@ -158,10 +159,12 @@ class ReplicaTest {
         for (long index = 1; index <= 3_000; index++) {
             // The clock of a new leader may be behind.
             byte[] entry = entry(index + random.nextInt(20) - 10, random(random));
-            Answer answer = one.apply(index, ByteBuffer.wrap(entry));
+            Attempt<Outcome> answer = one.apply(index, ByteBuffer.wrap(entry));
             one.commit();
             assertArrayEquals(
-                    answer.encode(), other.apply(index, ByteBuffer.wrap(entry)).encode(), "entry " + index);
+                    OutcomeCodec.encode(answer),
+                    OutcomeCodec.encode(other.apply(index, ByteBuffer.wrap(entry))),
+                    "entry " + index);
             if (random.nextInt(20) == 0) {
                 other.commit();
                 if (random.nextInt(20) == 0) {
@@ -217,7 +220,7 @@ class ReplicaTest {
         }
         try (Replica replica = open("one")) {
             assertEquals(most + 44, put(replica, 44));
-            Answer again = apply(replica, 45, 1, new RaiseVersions(1));
+            Attempt<Outcome> again = apply(replica, 45, 1, new RaiseVersions(1));
             assertEquals(Status.NOT_DONE, again.get().result().status());
             apply(replica, 46, 1, new RaiseVersions(3));
             assertEquals(3 * most + 47, put(replica, 47));
@@ -363,9 +366,11 @@ class ReplicaTest {
             Idempotency second = new Idempotency(Namespace.DEFAULT, new byte[1], digest);
             List<Command> puts = List.of(new Put(KEY, new byte[1]));
             replica.apply(1, ByteBuffer.wrap(entry(1, new Transaction(puts, List.of(), false, first))));
-            Answer answer =
+            Attempt<Outcome> answer =
                     replica.apply(2, ByteBuffer.wrap(entry(1, new Transaction(puts, List.of(), false, second))));
-            assertEquals(Reason.IDEMPOTENCY_KEY_REUSED, answer.refusal().reason());
+            assertEquals(
+                    Reason.IDEMPOTENCY_KEY_REUSED,
+                    assertThrows(ServiceException.class, answer::get).reason());
             assertThrows(ServiceException.class, () -> replica.apply(3, ByteBuffer.wrap(new byte[] {99})));
         }
     }
@@ -390,7 +395,7 @@ class ReplicaTest {
         for (boolean together : new boolean[] {false, true}) {
             try (Replica replica = open("together " + together)) {
                 Put lock = new Put(KEY, new byte[1], null, 5, Condition.NONE, false);
-                Answer unused = replica.apply(1, ByteBuffer.wrap(entry(1, Transaction.of(lock))));
+                Attempt<Outcome> unused = replica.apply(1, ByteBuffer.wrap(entry(1, Transaction.of(lock))));
                 if (!together) {
                     replica.commit();
                 }
@@ -412,7 +417,9 @@ class ReplicaTest {
             assertEquals(Status.DONE, status(replica, 5, new DropChunks(KEY, 5)));
             assertEquals(Status.NOT_DONE, status(replica, 6, new AddChunk(KEY, 5, 1, new byte[4])));
             assertEquals(
-                    Reason.UNAVAILABLE, apply(replica, 7, 1, naming).refusal().reason());
+                    Reason.UNAVAILABLE,
+                    assertThrows(ServiceException.class, apply(replica, 7, 1, naming)::get)
+                            .reason());
         }
     }
 
@@ -427,10 +434,12 @@ class ReplicaTest {
             String type = "t".repeat(255);
             apply(replica, 1, 1, new Put(KEY, new byte[1], type, Value.NEVER, Condition.NONE, false));
             List<Command> changes = Collections.nCopies(250_000, new SetExpiry(KEY, 9, SetExpiry.When.ALWAYS));
-            Answer answer =
+            Attempt<Outcome> answer =
                     replica.apply(2, ByteBuffer.wrap(entry(2, new Transaction(changes, List.of(), false, null))));
             replica.commit();
-            assertEquals(Reason.VALUE_TOO_LONG, answer.refusal().reason());
+            assertEquals(
+                    Reason.VALUE_TOO_LONG,
+                    assertThrows(ServiceException.class, answer::get).reason());
             assertEquals(2, replica.applied());
             assertEquals(Value.NEVER, replica.get(KEY).expiry(), "nothing of it was done");
         }
@@ -471,17 +480,19 @@ class ReplicaTest {
     void answersPassBetweenNodes() throws IOException {
         try (Replica replica = open("one")) {
             apply(replica, 1, 1, new Put(KEY, "v".getBytes(US_ASCII), "text/plain", 99, Condition.NONE, false));
-            Answer answer = apply(replica, 2, 1, new Delete(KEY, Condition.NONE, true));
-            byte[] encoded = answer.encode();
-            Result result = Answer.decode(new DataInputStream(new ByteArrayInputStream(encoded)))
+            Attempt<Outcome> answer = apply(replica, 2, 1, new Delete(KEY, Condition.NONE, true));
+            byte[] encoded = OutcomeCodec.encode(answer);
+            Result result = OutcomeCodec.decode(new DataInputStream(new ByteArrayInputStream(encoded)))
                     .get()
                     .result();
             assertEquals(2, result.version());
             assertEquals(1, result.value().version());
             assertEquals("text/plain", result.value().contentType());
-            Answer refusal = Answer.refused(new ServiceException(Reason.BUSY, "why"));
-            ServiceException refused = Answer.decode(new DataInputStream(new ByteArrayInputStream(refusal.encode())))
-                    .refusal();
+            Attempt<Outcome> refusal = Attempt.failed(new ServiceException(Reason.BUSY, "why"));
+            ServiceException refused = assertThrows(
+                    ServiceException.class,
+                    OutcomeCodec.decode(new DataInputStream(new ByteArrayInputStream(OutcomeCodec.encode(refusal))))
+                            ::get);
             assertEquals(Reason.BUSY, refused.reason());
             assertEquals("why", refused.getMessage());
         }
@@ -508,7 +519,8 @@ class ReplicaTest {
             apply(replica, 4, 1, divide);
             assertEquals(
                     Reason.MOVED,
-                    apply(replica, 5, 1, new Put(KEY, new byte[2])).refusal().reason());
+                    assertThrows(ServiceException.class, apply(replica, 5, 1, new Put(KEY, new byte[2]))::get)
+                            .reason());
             assertMoved(() -> replica.get(KEY));
             assertMoved(() -> replica.get(Transaction.of(new Get(KEY)), 0));
             assertMoved(() -> replica.count(Slots.ALL, Namespace.DEFAULT));

@@ -2,12 +2,14 @@ package io.stave.server.replica;
 
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertInstanceOf;
 import static org.junit.jupiter.api.Assertions.assertNotNull;
 import static org.junit.jupiter.api.Assertions.assertNull;
 
 import io.stave.Durability;
 import io.stave.server.replica.codec.TransactionForm;
 import io.stave.server.replica.local.LocalStore;
+import io.stave.server.service.Attempt;
 import io.stave.server.service.Command;
 import io.stave.server.service.Command.Divide;
 import io.stave.server.service.Command.Put;
@@ -46,7 +48,7 @@ class ShardUnionTest {
             for (int i = 0; i < commands.length; i++) {
                 byte[] entry = TransactionForm.encode(Transaction.of(commands[i]));
                 TransactionForm.stamp(entry, start + i * HOUR);
-                assertNull(replica.apply(1 + i, ByteBuffer.wrap(entry)).refusal());
+                assertInstanceOf(Attempt.Done.class, replica.apply(1 + i, ByteBuffer.wrap(entry)));
             }
             replica.commit();
         }

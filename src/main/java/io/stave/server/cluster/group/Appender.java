@@ -6,8 +6,9 @@ import com.alipay.sofa.jraft.entity.Task;
 import io.stave.server.cluster.group.LogClock.Stamp;
 import io.stave.server.replica.Due;
 import io.stave.server.replica.Replica;
-import io.stave.server.replica.codec.Answer;
 import io.stave.server.replica.codec.TransactionForm;
+import io.stave.server.service.Attempt;
+import io.stave.server.service.Attempt.Cause;
 import io.stave.server.service.ServiceException;
 import io.stave.server.service.Times;
 import io.stave.server.service.Transaction;
@@ -16,7 +17,7 @@ import java.nio.ByteBuffer;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
-/** Appends transactions to the log of a group that this node leads, with the time at which they take effect. */
+/** The leader's step of a write: checks it, stamps it with the log time and proposes it to the Raft group. */
 final class Appender {
 
     private static final int CONFIRM_ATTEMPTS = 3;
@@ -34,81 +35,84 @@ final class Appender {
     }
 
     /**
-     * Appends a transaction; completes with null if this node does not lead, and nothing was done.
+     * Appends a transaction to the log. Completes when a majority has synced the entry and this node has applied it.
      *
-     * @param encoded its bytes, which get a time
+     * @param encoded the encoded transaction; its timestamp is set in place
      */
-    CompletableFuture<@Nullable Answer> append(byte[] encoded, Transaction transaction) {
+    CompletableFuture<Attempt<Outcome>> append(byte[] encoded, Transaction transaction) {
         if (TransactionForm.hasExpired(encoded, context.node().clock().millis())) {
-            return CompletableFuture.completedFuture(null);
+            return CompletableFuture.completedFuture(Attempt.retry(Cause.EXPIRED));
         }
         context.space().appending(encoded.length);
-        // The log, and with it the cluster, would have to stop if the disks were full.
+        // Full disks would stop the log, and with it the cluster.
         ServiceException refusal =
                 transaction.onlyFreesSpace() ? null : context.space().refusal();
         if (refusal != null) {
-            return CompletableFuture.completedFuture(Answer.refused(refusal));
+            return CompletableFuture.completedFuture(Attempt.failed(refusal));
         }
         if (context.keepUpWithTimeOfDay(replica) && !context.node().clock().isKnown()) {
-            return CompletableFuture.completedFuture(null);
+            return CompletableFuture.completedFuture(Attempt.retry(Cause.CLOCK_UNKNOWN));
         }
         Stamp stamp = context.clock().begin();
         if (stamp == null) {
-            return CompletableFuture.completedFuture(null);
+            return CompletableFuture.completedFuture(Attempt.retry(Cause.NOT_LEADER));
         }
         Times times = replica.state().times(stamp.after(0));
         Transaction timed = transaction.at(times);
-        byte[] entry = timed == transaction ? encoded : TransactionForm.encode(timed);
+        boolean hasExpiry = timed != transaction;
+        byte[] entry = hasExpiry ? TransactionForm.encode(timed) : encoded;
         TransactionForm.stamp(entry, stamp.ofEntry(), context.node().handOffs().notes());
-        Proposal proposal = new Proposal(context.node().pace());
-        if (context.node().keys().isHeard()) {
-            // Before the engine has it, so that the thread that applies the log tells of all entries, in their order.
-            var unused = proposal.answer().thenAccept(answer -> tell(transaction, answer));
-        }
-        try {
-            // JRaft forces it by RaftLog.appendEntries, and sends it to the others through RaftRpc. When a majority
-            // has it, ReplicaMachine.onApply answers the proposal.
-            raft.apply(new Task(ByteBuffer.wrap(entry), proposal));
-        } catch (IllegalStateException e) {
-            // The node is being closed, and has told the proposal.
-        }
-        CompletableFuture<@Nullable Answer> known = timed == transaction
-                ? proposal.answer()
-                : proposal.answer().thenCompose(answer -> confirm(transaction, answer, stamp));
-        return known.whenComplete((answer, failure) -> context.clock().end(stamp))
-                .thenApply(answer -> {
-                    if (answer == null) {
-                        return null;
-                    }
-                    if (timed != transaction && context.node().forms().has(Forms.LIFETIMES)) {
-                        remember(Due.remember(transaction, answer, times), times);
-                    }
-                    return replica.state().timeOfDay(answer, transaction);
-                });
-    }
 
-    private void tell(Transaction transaction, @Nullable Answer answer) {
-        Outcome outcome = answer == null ? null : answer.outcome();
-        if (outcome != null) {
-            context.node().keys().applied(transaction, outcome);
+        CompletableFuture<Attempt<Outcome>> applied = propose(entry, transaction);
+        if (hasExpiry) {
+            applied = applied.thenCompose(result -> confirm(transaction, result, stamp));
         }
+        return applied.whenComplete((result, failure) -> context.clock().end(stamp))
+                .thenApply(result -> result.map(outcome -> {
+                    if (hasExpiry && context.node().forms().has(Forms.LIFETIMES)) {
+                        remember(Due.remember(transaction, outcome, times), times);
+                    }
+                    return replica.state().timeOfDay(outcome, transaction);
+                }));
     }
 
     /**
-     * Has a late answer about something that expires wait until this node knows that it still leads: where another one
-     * does, or a new shard has the keys, time has gone on, and what was written may be gone.
+     * JRaft sends the entry to the followers through {@link RaftRpc}, and every member syncs it in
+     * {@link RaftLog#appendEntries}. Once a majority has, {@link ReplicaMachine#onApply} completes the proposal.
      */
-    private CompletableFuture<@Nullable Answer> confirm(Transaction transaction, @Nullable Answer answer, Stamp stamp) {
-        if (answer == null || answer.refusal() != null || !context.clock().isLate(stamp)) {
-            return CompletableFuture.completedFuture(answer);
+    private CompletableFuture<Attempt<Outcome>> propose(byte[] entry, Transaction transaction) {
+        Proposal proposal = new Proposal(context.node().pace());
+        if (context.node().keys().isHeard()) {
+            // Registered first, so that the apply thread publishes all key events, in log order.
+            var unused = proposal.result().thenAccept(result -> {
+                if (result instanceof Attempt.Done<Outcome> done) {
+                    context.node().keys().applied(transaction, done.value());
+                }
+            });
+        }
+        try {
+            raft.apply(new Task(ByteBuffer.wrap(entry), proposal));
+        } catch (IllegalStateException e) {
+            // JRaft is shutting down, and has already completed the proposal.
+        }
+        return proposal.result();
+    }
+
+    /**
+     * Confirms leadership before acknowledging a slow write with an expiry. Under another leader, or in a new shard,
+     * the log time has moved on and the key may already be gone.
+     */
+    private CompletableFuture<Attempt<Outcome>> confirm(Transaction transaction, Attempt<Outcome> result, Stamp stamp) {
+        if (!(result instanceof Attempt.Done) || !context.clock().isLate(stamp)) {
+            return CompletableFuture.completedFuture(result);
         }
         return confirmLead(CONFIRM_ATTEMPTS).handle((reached, failure) -> {
             if (failure != null || !raft.isLeader() || !context.clock().isUnderWay(stamp)) {
-                return Answer.refused(Proposal.unknown("another node leads by now"));
+                return Attempt.failed(Proposal.unknown("another node leads by now"));
             }
             return replica.slots().has(transaction)
-                    ? answer
-                    : Answer.refused(Proposal.mayHaveExpired("another shard has these keys by now"));
+                    ? result
+                    : Attempt.failed(Proposal.mayHaveExpired("another shard has these keys by now"));
         });
     }
 

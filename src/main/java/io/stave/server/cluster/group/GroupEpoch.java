@@ -93,7 +93,7 @@ public final class GroupEpoch {
         }
         if (raising.compareAndSet(false, true)) {
             Proposal raise = new Proposal(context.node().pace());
-            var unused = raise.answer().whenComplete((done, failure) -> raising.set(false));
+            var unused = raise.result().whenComplete((done, failure) -> raising.set(false));
             byte[] entry = TransactionForm.encode(Transaction.of(new RaiseVersions(epoch)));
             node.apply(new Task(ByteBuffer.wrap(entry), raise));
         }

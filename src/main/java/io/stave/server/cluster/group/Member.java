@@ -14,10 +14,12 @@ import io.stave.StoreListener;
 import io.stave.server.cluster.wire.Network;
 import io.stave.server.replica.Log;
 import io.stave.server.replica.Replica;
-import io.stave.server.replica.codec.Answer;
+import io.stave.server.service.Attempt;
+import io.stave.server.service.Attempt.Cause;
 import io.stave.server.service.ServiceException;
 import io.stave.server.service.ServiceException.Reason;
 import io.stave.server.service.Transaction;
+import io.stave.server.service.Transaction.Outcome;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
 import java.nio.file.Path;
@@ -397,10 +399,10 @@ public final class Member implements AutoCloseable {
     }
 
     /** Appends a transaction to the log, as {@link Appender#append}. */
-    public CompletableFuture<@Nullable Answer> append(byte[] encoded, Transaction transaction) {
+    public CompletableFuture<Attempt<Outcome>> append(byte[] encoded, Transaction transaction) {
         return leads() && epoch.hasNewVersions()
                 ? appender.append(encoded, transaction)
-                : CompletableFuture.completedFuture(null);
+                : CompletableFuture.completedFuture(Attempt.retry(Cause.NOT_LEADER));
     }
 
     /** Completes when the replica has all that was acknowledged before this call, wherever. */

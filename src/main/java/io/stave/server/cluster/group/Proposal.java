@@ -4,54 +4,54 @@ import com.alipay.sofa.jraft.Closure;
 import com.alipay.sofa.jraft.Status;
 import com.alipay.sofa.jraft.error.RaftError;
 import io.stave.server.cluster.wire.TransferPace;
-import io.stave.server.replica.codec.Answer;
+import io.stave.server.service.Attempt;
+import io.stave.server.service.Attempt.Cause;
 import io.stave.server.service.ServiceException;
 import io.stave.server.service.ServiceException.Reason;
+import io.stave.server.service.Transaction.Outcome;
 import java.util.concurrent.CompletableFuture;
-import org.jspecify.annotations.Nullable;
 
-/** A transaction that this node has given to the log as its leader, until it is applied or nobody knows. */
+/** A log entry that this node has proposed as the leader, until it is applied or JRaft gives up on it. */
 public final class Proposal implements Closure {
 
-    private final CompletableFuture<@Nullable Answer> answer = new CompletableFuture<>();
-
+    private final CompletableFuture<Attempt<Outcome>> result = new CompletableFuture<>();
     private final TransferPace pace;
     private final long begun = System.nanoTime();
 
-    /**
-     * Creates it.
-     *
-     * @param pace is told how long it took
-     */
+    /** Creates a proposal that reports its latency to {@code pace}. */
     public Proposal(TransferPace pace) {
         this.pace = pace;
     }
 
-    /** Completes with null if this node did not lead, and nothing was done. */
-    public CompletableFuture<@Nullable Answer> answer() {
-        return answer;
+    public CompletableFuture<Attempt<Outcome>> result() {
+        return result;
     }
 
-    void applied(Answer known) {
+    /** Called by {@link ReplicaMachine} once the entry is committed and applied. */
+    void applied(Attempt<Outcome> applied) {
         pace.answered(System.nanoTime() - begun);
-        answer.complete(known);
+        result.complete(applied);
     }
 
-    /** Called by the engine where it ends otherwise. The entry may be in the log then, unless this says it is not. */
+    /** Called by JRaft in every other case. The entry may be in the log, unless the status rules that out. */
     @Override
     public void run(Status status) {
-        answer.complete(
-                JRaftInternals.isNotTaken(status)
-                        ? null
-                        : Answer.refused(
-                                status.getRaftError() == RaftError.EBUSY
-                                        ? new ServiceException(
-                                                Reason.BUSY,
-                                                "more writes arrive than the cluster takes; nothing was written, try "
-                                                        + "again soon")
-                                        : unknown(String.valueOf(status.getErrorMsg()))));
+        if (JRaftInternals.isNotTaken(status)) {
+            result.complete(Attempt.retry(Cause.NOT_LEADER));
+        } else if (status.getRaftError() == RaftError.EBUSY) {
+            result.complete(Attempt.failed(busy()));
+        } else {
+            result.complete(Attempt.failed(unknown(String.valueOf(status.getErrorMsg()))));
+        }
     }
 
+    /** The error for a write that was rejected because too many are pending. */
+    public static ServiceException busy() {
+        return new ServiceException(
+                Reason.BUSY, "more writes arrive than the cluster takes; nothing was written, try again soon");
+    }
+
+    /** The error for a write that may or may not have been applied. */
     public static ServiceException unknown(String why) {
         return new ServiceException(
                 Reason.OUTCOME_UNKNOWN,

@@ -18,9 +18,10 @@ import io.stave.engine.io.DurableFiles;
 import io.stave.server.cluster.machine.Directories;
 import io.stave.server.cluster.machine.Progress;
 import io.stave.server.replica.Replica;
-import io.stave.server.replica.codec.Answer;
+import io.stave.server.service.Attempt;
 import io.stave.server.service.ServiceException;
 import io.stave.server.service.Slots;
+import io.stave.server.service.Transaction.Outcome;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.lang.System.Logger;
@@ -116,7 +117,7 @@ public final class ReplicaMachine extends StateMachineAdapter {
                 // After a start the engine brings everything since the last snapshot.
                 if (index > replica.applied()) {
                     uncommitted++;
-                    Answer answer = replica.apply(index, entries.getData());
+                    Attempt<Outcome> answer = replica.apply(index, entries.getData());
                     context.clock().applied(replica.reached());
                     if (entries.done() instanceof Proposal proposal) {
                         answers.add(() -> proposal.applied(answer));

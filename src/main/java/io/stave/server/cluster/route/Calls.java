@@ -4,7 +4,8 @@ import com.alipay.sofa.jraft.entity.PeerId;
 import com.google.protobuf.ByteString;
 import io.stave.server.cluster.group.GroupContext;
 import io.stave.server.cluster.group.Proposal;
-import io.stave.server.replica.codec.Answer;
+import io.stave.server.service.Attempt;
+import io.stave.server.service.Attempt.Cause;
 import io.stave.server.service.Key;
 import io.stave.server.service.Procedure.Call;
 import io.stave.server.service.ServiceException;
@@ -74,19 +75,19 @@ final class Calls {
             }
             List<Call> again = withId(calls, id, true);
             // Whatever else is said of them now is not true of the first time.
-            return Retry.<List<byte[]>>until(deadline, () -> repeat(shard.get(), again, deadline), () -> first)
+            return Retry.until(deadline, () -> repeat(shard.get(), again, deadline), () -> first)
                     .exceptionallyCompose(other -> CompletableFuture.failedFuture(first));
         });
     }
 
-    /** Completes with null if another try may do better. */
-    private static CompletableFuture<@Nullable List<byte[]>> repeat(Shard shard, List<Call> calls, Deadline deadline) {
-        return shard.call(calls, deadline).<@Nullable List<byte[]>>handle((answers, failure) -> {
-            if (failure != null
-                    && !PASSING.contains(RemoteShard.refusal(failure).reason())) {
-                throw RemoteShard.refusal(failure);
+    /** Resends calls under their id. Errors that are expected during a leader change are retried. */
+    private static CompletableFuture<Attempt<List<byte[]>>> repeat(Shard shard, List<Call> calls, Deadline deadline) {
+        return shard.call(calls, deadline).handle((answers, failure) -> {
+            if (failure == null) {
+                return Attempt.done(answers);
             }
-            return answers;
+            ServiceException error = RemoteShard.refusal(failure);
+            return PASSING.contains(error.reason()) ? Attempt.retry(Cause.IDEMPOTENT) : Attempt.failed(error);
         });
     }
 
@@ -104,12 +105,12 @@ final class Calls {
                         + " runs scripts now: it has to be up and connected, and of this release; nothing was written");
     }
 
-    private CompletableFuture<@Nullable List<byte[]>> attempt(byte[] request, boolean mayBeRepeated) {
+    private CompletableFuture<Attempt<List<byte[]>>> attempt(byte[] request, boolean mayBeRepeated) {
         PeerId leader = leads.get();
         if (leader == null) {
-            return CompletableFuture.completedFuture(null);
+            return CompletableFuture.completedFuture(Attempt.retry(Cause.NO_LEADER));
         }
-        // Who is told too late that he has a lock might not have it any more.
+        // A delayed reply to a write is an error: a lock that it grants may already have expired.
         return client.ask(
                         leader.getEndpoint(),
                         ShardClient.CALL,
@@ -118,15 +119,12 @@ final class Calls {
                         mayBeRepeated)
                 .handle((reply, failure) -> {
                     if (failure == null) {
-                        return reply.isEmpty()
-                                ? null
-                                : RemoteShard.decode(leader.getEndpoint(), reply, Calls::decodeAnswers);
+                        return RemoteShard.decode(leader.getEndpoint(), reply, Calls::decodeAnswers);
                     }
-                    if (mayBeRepeated) {
-                        return null;
-                    }
-                    throw Proposal.unknown(
-                            String.valueOf(ServiceException.cause(failure).getMessage()));
+                    return mayBeRepeated
+                            ? Attempt.retry(Cause.IDEMPOTENT)
+                            : Attempt.failed(Proposal.unknown(String.valueOf(
+                                    ServiceException.cause(failure).getMessage())));
                 });
     }
 
@@ -142,8 +140,7 @@ final class Calls {
         return shard.call(calls, Deadline.in(0, shard.machine()))
                 .handle((answers, failure) -> failure == null
                         ? ShardService.answered(encodeAnswers(answers))
-                        : ShardService.refused(
-                                Answer.refused(RemoteShard.refusal(failure)).encode()));
+                        : ShardService.refused(ShardService.encodeError(failure)));
     }
 
     private interface Writer {

@@ -6,6 +6,8 @@ import io.stave.server.cluster.group.Member;
 import io.stave.server.cluster.group.NodeContext;
 import io.stave.server.cluster.machine.Machine;
 import io.stave.server.replica.Replica;
+import io.stave.server.service.Attempt;
+import io.stave.server.service.Attempt.Cause;
 import io.stave.server.service.ServiceException;
 import io.stave.server.service.ServiceException.Reason;
 import java.util.HashMap;
@@ -59,15 +61,16 @@ public final class Freshness {
         this.asked = machine.nanos();
     }
 
-    /** Completes with a replica on this node that has all that was acknowledged before the call; null if none does. */
-    CompletableFuture<@Nullable Replica> upToDateOrNot() {
+    /** Completes with the local replica once it has every write that was acknowledged before this call. */
+    CompletableFuture<Attempt<Replica>> catchUp() {
         Member here = member.get();
         long asked = machine.nanos();
         return here.upToDate().handle((replica, failure) -> {
-            if (failure == null) {
-                last = new Current(here, asked);
+            if (failure != null) {
+                return Attempt.retry(Cause.NOT_UP_TO_DATE);
             }
-            return replica;
+            last = new Current(here, asked);
+            return Attempt.done(replica);
         });
     }
 
@@ -104,7 +107,7 @@ public final class Freshness {
             return;
         }
         try {
-            var unused = upToDateOrNot();
+            var unused = catchUp();
         } catch (ServiceException e) {
             // This node was removed or stopped, and answers nobody.
         }
@@ -170,9 +173,10 @@ public final class Freshness {
         Deadline deadline = Deadline.in(millis, machine);
         Map<PeerId, CompletableFuture<Boolean>> members = new HashMap<>();
         for (PeerId peer : here.members()) {
-            Supplier<CompletableFuture<@Nullable Boolean>> question = peer.equals(here.self())
-                    ? () -> upToDateOrNot().thenApply(replica -> replica == null ? null : true)
-                    : () -> client.isUpToDate(peer).thenApply(is -> is ? true : null);
+            Supplier<CompletableFuture<Attempt<PeerId>>> question = peer.equals(here.self())
+                    ? () -> catchUp().thenApply(result -> result.map(replica -> peer))
+                    : () -> client.isUpToDate(peer)
+                            .thenApply(is -> is ? Attempt.done(peer) : Attempt.retry(Cause.NOT_UP_TO_DATE));
             members.put(
                     peer,
                     Retry.until(deadline, question, () -> new ServiceException(Reason.OUTCOME_UNKNOWN, "not in time"))

@@ -11,8 +11,10 @@ import io.stave.server.cluster.group.GroupContext;
 import io.stave.server.cluster.group.NodeContext;
 import io.stave.server.cluster.group.Proposal;
 import io.stave.server.cluster.machine.Machine;
-import io.stave.server.replica.codec.Answer;
+import io.stave.server.replica.codec.OutcomeCodec;
 import io.stave.server.replica.codec.TransactionForm;
+import io.stave.server.service.Attempt;
+import io.stave.server.service.Attempt.Cause;
 import io.stave.server.service.ServiceException;
 import io.stave.server.service.ServiceException.Reason;
 import io.stave.server.service.Times;
@@ -30,38 +32,49 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Brings transactions to whichever node leads a group, which may be this one, and waits while nobody does. There a
- * {@link LeaderService} takes them.
+ * Sends writes to the leader of a Raft group, which may be this node, and retries while there is none.
+ *
+ * <pre>
+ * ReplicatedStore - Router - LocalShard or RemoteShard
+ *   LeaderClient                      admits, encodes and retries
+ *     [ShardClient - Network - Listener - ShardService]   if another node is the leader
+ *       LeaderService - Member - Appender                 checks, stamps and proposes
+ *         RaftLog                     synced on a majority of the members
+ *           ReplicaMachine - Replica  applies the entry and completes the Proposal
+ * </pre>
+ *
+ * <p>One {@link Attempt} comes back up the same way. {@link Retry} turns it into the outcome, an error or another
+ * attempt.
  */
 public final class LeaderClient {
 
-    /** Longer entries would hold up other writes. Values that are longer come in chunks. */
-    private static final int LONGEST_ENTRY = 4 << 20;
+    /** Longer entries would hold up other writes. Longer values are written in chunks. */
+    private static final int MAX_ENTRY_BYTES = 4 << 20;
 
-    /** So many bytes of transactions may wait here: as much as requests may have in memory. */
-    private static final long MOST_WAITING =
+    /** Limit on the bytes of pending transactions; the same as the memory allowed for requests. */
+    private static final long MAX_PENDING_BYTES =
             Math.min(64L << 20, Runtime.getRuntime().maxMemory() / 4);
 
     private static final int OVERHEAD = 512;
 
-    /** For so long one answer is waited for, whatever is left of the deadline: else it would be uncertain. */
-    private static final int PATIENCE_MILLIS = 10_000;
+    /** Timeout of one attempt. It ignores the request's deadline, since giving up early leaves the outcome unknown. */
+    private static final int ATTEMPT_TIMEOUT_MILLIS = 10_000;
 
-    /** For so long one answer is waited for if the write may be sent again. */
-    private static final int SHORT_PATIENCE_MILLIS = 3_000;
+    /** The same for a write that the caller can hand off instead. */
+    private static final int HAND_OFF_TIMEOUT_MILLIS = 3_000;
 
-    /** So soon such a write has to be with the leader, or nobody takes it: clocks agree to less than the other time. */
-    private static final int ON_ITS_WAY_MILLIS = 2_000;
+    /** A leader drops such a write if it takes longer than this to arrive. */
+    private static final int MAX_TRANSIT_MILLIS = 2_000;
+
+    private static final int MAX_CLOCK_SKEW_MILLIS = 500;
 
     /** How long a renewal waits for a leader: enough for a planned handover. */
     private static final int RENEWAL_MILLIS = 2_000;
 
     private static final int MAX_EXTENSIONS = 5;
 
-    private static final int CLOCKS_DIFFER_MILLIS = 500;
-
-    /** What a leader says of what it does not give to the log, though it leads, or what its log does not apply. */
-    private static final Set<Reason> NOT_TAKEN =
+    /** Rejections that come before a transaction is evaluated, and so say nothing about an earlier attempt. */
+    private static final Set<Reason> NOT_EVALUATED =
             Set.of(Reason.BUSY, Reason.DISK_FULL, Reason.QUOTA_EXCEEDED, Reason.MOVED);
 
     private final ShardClient client;
@@ -71,15 +84,13 @@ public final class LeaderClient {
     private final Contact contact;
     private final Supplier<@Nullable PeerId> leads;
     private final @Nullable LeaderService localService;
-    private final AtomicLong waiting = new AtomicLong();
+    private final AtomicLong pendingBytes = new AtomicLong();
 
     /**
-     * Creates it.
+     * Creates a client for one group.
      *
-     * @param client asks other nodes about this group
-     * @param node what all groups on this node share
-     * @param leads says who leads, as far as is known
-     * @param localService takes transactions when this node leads; null if it is not in the group
+     * @param leads returns the current leader, as far as this node knows
+     * @param localService accepts writes when this node is the leader; null if it is not a member of the group
      */
     public LeaderClient(
             ShardClient client,
@@ -95,7 +106,7 @@ public final class LeaderClient {
         this.localService = localService;
     }
 
-    /** Has a transaction applied once, or not at all, or says that nobody knows. */
+    /** Applies a transaction at most once. Fails with {@link Reason#OUTCOME_UNKNOWN} if it may have been applied. */
     public CompletableFuture<Outcome> execute(Transaction transaction) {
         return execute(transaction, Deadline.ofRequest(machine));
     }
@@ -104,34 +115,24 @@ public final class LeaderClient {
         return admit(
                 transaction,
                 (entry, sent) -> transaction.mayBeRepeated()
-                        ? new RepeatedWrite(entry, sent, false).send(deadline)
-                        : untilLed(deadline, () -> sendToLeader(entry, sent, PATIENCE_MILLIS)));
+                        ? new IdempotentWrite(entry, sent, false).send(deadline)
+                        : retry(deadline, () -> sendToLeader(entry, sent, ATTEMPT_TIMEOUT_MILLIS)));
     }
 
     /**
-     * Has a write applied that the caller takes itself if the group cannot be reached: this fails then, and nobody
-     * applies the write any more, whatever the network still brings. As it depends on nothing, it is sent again where
-     * nobody knows what became of it.
+     * Applies an unconditional write that the caller will hand off if the group is unreachable. Once this has failed,
+     * no leader accepts the write any more, even if the network still delivers it.
      */
     CompletableFuture<Outcome> executeOrGiveUp(Transaction write, Deadline deadline) {
-        return admit(write, (entry, sent) -> new RepeatedWrite(entry, sent, true).send(deadline));
+        return admit(write, (entry, sent) -> new IdempotentWrite(entry, sent, true).send(deadline));
     }
 
-    /** {@return the same as all nodes can read it} */
-    private Transaction readable(Transaction transaction) {
-        if (node.forms().has(Forms.HASHES)) {
-            return transaction;
-        }
-        Transaction known = transaction.ofStrings();
-        return node.forms().has(Forms.LIFETIMES) ? known : known.at(new Times(clock.millis(), 0));
-    }
-
-    /** Encodes a transaction and has it sent, unless it is too long or too many wait. */
+    /** Encodes a transaction and sends it, unless it is too long or too many are pending. */
     private CompletableFuture<Outcome> admit(
-            Transaction transaction, BiFunction<byte[], Transaction, CompletableFuture<Answer>> send) {
+            Transaction transaction, BiFunction<byte[], Transaction, CompletableFuture<Outcome>> send) {
         Transaction sent;
         try {
-            sent = readable(transaction);
+            sent = compatible(transaction);
         } catch (ServiceException e) {
             return CompletableFuture.failedFuture(e);
         }
@@ -141,193 +142,77 @@ public final class LeaderClient {
             return CompletableFuture.failedFuture(tooLong);
         }
         long bytes = entry.length + OVERHEAD;
-        if (waiting.addAndGet(bytes) > MOST_WAITING) {
-            waiting.addAndGet(-bytes);
-            return refused(
-                    Reason.BUSY, "more writes arrive than the cluster takes; nothing was written, try again soon");
+        if (pendingBytes.addAndGet(bytes) > MAX_PENDING_BYTES) {
+            pendingBytes.addAndGet(-bytes);
+            return CompletableFuture.failedFuture(Proposal.busy());
         }
         CompletableFuture<Outcome> done = new CompletableFuture<>();
-        var unused = send.apply(entry, sent).whenComplete((answer, failure) -> {
-            waiting.addAndGet(-bytes);
-            Throwable refusal = failure == null ? answer.refusal() : failure;
-            if (refusal == null) {
-                done.complete(answer.get());
+        var unused = send.apply(entry, sent).whenComplete((outcome, failure) -> {
+            pendingBytes.addAndGet(-bytes);
+            if (failure == null) {
+                done.complete(outcome);
             } else {
-                done.completeExceptionally(refusal);
+                done.completeExceptionally(failure);
             }
         });
         return done;
     }
 
-    /** A write that does no harm if it is applied twice, and is sent again where nobody knows what became of it. */
-    private final class RepeatedWrite {
-        private final byte[] entry;
-        private final Transaction transaction;
-        private final boolean givesUp;
-
-        /** The last answer that it may have taken effect or not. */
-        private volatile @Nullable Answer unknown;
-
-        /** Up to this time a leader may take it still, if it was sent to be given up. */
-        private volatile long underWayUntil;
-
-        RepeatedWrite(byte[] entry, Transaction transaction, boolean givesUp) {
-            this.entry = entry;
-            this.transaction = transaction;
-            this.givesUp = givesUp;
+    /** Rewrites a transaction for the feature version that every node supports. */
+    private Transaction compatible(Transaction transaction) {
+        if (node.forms().has(Forms.HASHES)) {
+            return transaction;
         }
-
-        CompletableFuture<Answer> send(Deadline deadline) {
-            CompletableFuture<Answer> done = new CompletableFuture<>();
-            var unused = untilLed(deadline, this::attempt).whenComplete((answer, failure) -> {
-                Answer earlier = unknown;
-                Answer known = answer == null || earlier != null && isUnjudged(answer) ? earlier : answer;
-                long left = underWayUntil + CLOCKS_DIFFER_MILLIS - clock.millis();
-                if (known == null) {
-                    done.completeExceptionally(failure);
-                } else if (known.refusal() != null && givesUp && left > 0) {
-                    machine.after(left, () -> done.complete(known));
-                } else {
-                    done.complete(known);
-                }
-            });
-            return done;
-        }
-
-        private CompletableFuture<@Nullable Answer> attempt() {
-            byte[] next = unknown == null ? entry : entry.clone(); // A log may have these bytes, which must not change.
-            long until = clock.millis() + ON_ITS_WAY_MILLIS;
-            if (givesUp) {
-                if (contact.isLost()) {
-                    return refused(Reason.UNAVAILABLE, GroupContext.title(client.group()) + " is out of reach");
-                }
-                TransactionForm.expire(next, until);
-            }
-            return sendToLeader(next, transaction, givesUp ? SHORT_PATIENCE_MILLIS : PATIENCE_MILLIS)
-                    .thenApply(answer -> {
-                        if (answer == null || !isUnknown(answer)) {
-                            return answer;
-                        }
-                        unknown = answer;
-                        underWayUntil = until;
-                        return null;
-                    });
-        }
+        Transaction known = transaction.ofStrings();
+        return node.forms().has(Forms.LIFETIMES) ? known : known.at(new Times(clock.millis(), 0));
     }
 
-    private static Answer unknown(Throwable failure) {
-        return Answer.refused(
-                Proposal.unknown(String.valueOf(ServiceException.cause(failure).getMessage())));
-    }
-
-    private static boolean isUnknown(Answer answer) {
-        ServiceException refusal = answer.refusal();
-        return refusal != null && refusal.reason() == Reason.OUTCOME_UNKNOWN;
-    }
-
-    /** Whether the leader did not take a transaction, which says nothing of when it was sent before. */
-    private static boolean isUnjudged(Answer answer) {
-        ServiceException refusal = answer.refusal();
-        return refusal != null && NOT_TAKEN.contains(refusal.reason());
-    }
-
-    /** Why an encoded transaction is longer than what nodes send each other; null if it is not. */
+    /** {@return the error for an encoded transaction that is too long to send to a peer; null if it fits} */
     static @Nullable ServiceException tooLong(byte[] transaction) {
-        return transaction.length <= LONGEST_ENTRY
+        return transaction.length <= MAX_ENTRY_BYTES
                 ? null
                 : new ServiceException(
                         Reason.VALUE_TOO_LONG,
-                        "a cluster takes at most " + LONGEST_ENTRY + " bytes in one transaction, and this has "
+                        "a cluster takes at most " + MAX_ENTRY_BYTES + " bytes in one transaction, and this has "
                                 + transaction.length + "; send less at a time");
     }
 
-    private static <T> CompletableFuture<T> refused(Reason reason, String message) {
-        return CompletableFuture.failedFuture(new ServiceException(reason, message));
-    }
-
-    /** Whether the group can be reached. */
-    Contact contact() {
-        return contact;
-    }
-
-    /** Finds that out, if somebody wants to know. To be called once a second. */
-    void checkContact() {
-        if (!contact.isDue()) {
-            return;
-        }
-        long now = contact.now();
-        try {
-            var unused = answers().thenAccept(answered -> {
-                if (answered) {
-                    contact.heard(now);
-                }
-            });
-        } catch (ServiceException e) {
-            // This node was removed or stopped, and asks nobody.
-        }
-    }
-
-    /** Whether the leader can say that it still leads. How far this node has come with the log does not matter. */
-    private CompletableFuture<Boolean> answers() {
-        PeerId leader = leads.get();
-        if (leader == null) {
-            return CompletableFuture.completedFuture(false);
-        }
-        return localService != null && localService.isAt(leader)
-                ? localService.isUpToDate()
-                : client.isUpToDate(leader);
-    }
-
-    /** Tries something again while it completes with null, for nobody leads, or the leader was not reached. */
-    <T> CompletableFuture<T> untilLed(Deadline deadline, Supplier<CompletableFuture<@Nullable T>> attempt) {
+    /** Retries a request that needs a leader. Gives up sooner if the group has been unreachable for a while. */
+    <T> CompletableFuture<T> retry(Deadline deadline, Supplier<CompletableFuture<Attempt<T>>> attempt) {
         return Retry.until(deadline.within(contact.patienceMillis()), attempt, () -> {
             contact.missed();
             return new ServiceException(Reason.UNAVAILABLE, problem() + "; nothing was written");
         });
     }
 
-    /** Why nobody answers for the group, if it is so. */
-    String problem() {
-        String group = GroupContext.title(client.group());
-        try {
-            PeerId leader = leads.get();
-            return leader == null || localService != null && localService.isAt(leader)
-                    ? "no node leads " + group + ": a majority has to be up and connected"
-                    : leader.getEndpoint() + ", which leads " + group + ", does not answer this node";
-        } catch (ServiceException e) {
-            return String.valueOf(e.getMessage()); // This node was removed or stopped.
-        }
-    }
-
-    /** Completes with null if nobody leads, and nothing was done. */
-    private CompletableFuture<@Nullable Answer> sendToLeader(byte[] entry, Transaction transaction, long millis) {
+    /** Makes one attempt, locally or on the node that is believed to be the leader. */
+    private CompletableFuture<Attempt<Outcome>> sendToLeader(byte[] entry, Transaction transaction, long millis) {
         PeerId leader = leads.get();
         if (leader == null) {
-            return CompletableFuture.completedFuture(null);
+            return CompletableFuture.completedFuture(Attempt.retry(Cause.NO_LEADER));
         }
-        CompletableFuture<@Nullable Answer> answer;
+        CompletableFuture<Attempt<Outcome>> result;
         try {
-            answer = localService != null && localService.isAt(leader)
+            result = localService != null && localService.isAt(leader)
                     ? withTimeout(localService.take(entry, transaction), millis, MAX_EXTENSIONS)
                     : forward(leader.getEndpoint(), entry, transaction, millis);
-        } catch (OutOfMemoryError e) { // and it may be on its way
-            answer = CompletableFuture.failedFuture(e);
+        } catch (OutOfMemoryError e) { // The write may be in flight all the same.
+            result = CompletableFuture.failedFuture(e);
         }
-        return answer.exceptionally(LeaderClient::unknown);
+        return result.exceptionally(LeaderClient::unknown);
     }
 
     /** Extends the timeout while entries are arriving at followers. Forwarded writes are timed by their connection. */
-    private CompletableFuture<@Nullable Answer> withTimeout(
-            CompletableFuture<@Nullable Answer> answer, long millis, int extensions) {
-        CompletableFuture<@Nullable Answer> limited = answer.copy();
-        machine.limit(limited, millis, Answer.refused(Proposal.unknown("no majority has confirmed it in time")));
-        return limited.thenCompose(known -> !answer.isDone() && extensions > 0 && client.isSending()
-                ? withTimeout(answer, millis, extensions - 1)
+    private CompletableFuture<Attempt<Outcome>> withTimeout(
+            CompletableFuture<Attempt<Outcome>> result, long millis, int extensions) {
+        CompletableFuture<Attempt<Outcome>> limited = result.copy();
+        machine.limit(limited, millis, Attempt.failed(Proposal.unknown("no majority has confirmed it in time")));
+        return limited.thenCompose(known -> !result.isDone() && extensions > 0 && client.isSending()
+                ? withTimeout(result, millis, extensions - 1)
                 : limited);
     }
 
-    /** Has another node append a transaction. */
-    private CompletableFuture<@Nullable Answer> forward(
+    private CompletableFuture<Attempt<Outcome>> forward(
             Endpoint leader, byte[] entry, Transaction transaction, long millis) {
         ByteString request = UnsafeByteOperations.unsafeWrap(entry);
         long sent = machine.nanos();
@@ -341,46 +226,159 @@ public final class LeaderClient {
                 });
     }
 
+    /** Decodes a reply of {@link LeaderService}. */
+    private static Attempt<Outcome> decode(ByteString reply) {
+        if (reply.isEmpty()) {
+            return Attempt.retry(Cause.PEER_UNAVAILABLE);
+        }
+        try (DataInputStream in = new DataInputStream(reply.newInput())) {
+            return OutcomeCodec.decode(in);
+        } catch (IOException e) {
+            return unknown(e);
+        }
+    }
+
+    private static Attempt<Outcome> unknown(Throwable failure) {
+        return Attempt.failed(
+                Proposal.unknown(String.valueOf(ServiceException.cause(failure).getMessage())));
+    }
+
     /** Restarts the TTLs of a write that was sent at a time of {@link Machine#nanos}, and whose reply was delayed. */
-    private CompletableFuture<@Nullable Answer> renew(Transaction transaction, @Nullable Answer late, long sent) {
-        Outcome outcome = late == null ? null : late.outcome();
-        Renewal renewal = outcome == null ? null : Renewal.of(transaction, outcome);
+    private CompletableFuture<Attempt<Outcome>> renew(Transaction transaction, Attempt<Outcome> late, long sent) {
+        Renewal renewal = late instanceof Attempt.Done<Outcome> done ? Renewal.of(transaction, done.value()) : null;
         if (renewal == null) {
             return CompletableFuture.completedFuture(late);
         }
         return renew(renewal, sent)
-                .handle((whole, failure) -> whole != null
-                        ? Answer.of(whole)
-                        : Answer.refused(Proposal.mayHaveExpired("its reply was delayed")));
+                .handle((outcome, failure) -> failure == null ? Attempt.done(outcome) : Attempt.failed(notRenewed()));
     }
 
-    /** Completes with null, or fails, if a key may have expired. */
-    private CompletableFuture<@Nullable Outcome> renew(Renewal renewal, long sent) {
+    /** Fails if a key may have expired. */
+    private CompletableFuture<Outcome> renew(Renewal renewal, long sent) {
         if (renewal.isEmpty()) {
             return CompletableFuture.completedFuture(renewal.outcome(List.of()));
         }
         Transaction restart = renewal.transaction();
-        CompletableFuture<Answer> answered = untilLed(
+        CompletableFuture<Outcome> executed = retry(
                 Deadline.in(RENEWAL_MILLIS, machine),
-                () -> sendToLeader(TransactionForm.encode(restart), restart, PATIENCE_MILLIS));
-        return answered.<@Nullable Outcome>thenCompose(answer -> {
-            Outcome renewed = answer.get();
+                () -> sendToLeader(TransactionForm.encode(restart), restart, ATTEMPT_TIMEOUT_MILLIS));
+        return executed.thenCompose(renewed -> {
             if (renewed.applied()) {
                 return CompletableFuture.completedFuture(renewal.outcome(renewed.results()));
             }
             Renewal rest = renewal.withoutSuperseded(renewed, TimeUnit.NANOSECONDS.toMillis(machine.nanos() - sent));
-            return rest == null ? CompletableFuture.completedFuture(null) : renew(rest, sent);
+            return rest == null ? CompletableFuture.failedFuture(notRenewed()) : renew(rest, sent);
         });
     }
 
-    private static @Nullable Answer decode(ByteString reply) {
-        if (reply.isEmpty()) {
-            return null;
+    private static ServiceException notRenewed() {
+        return Proposal.mayHaveExpired("its reply was delayed");
+    }
+
+    /** A write that is harmless to apply twice, and so is also retried when its outcome is unknown. */
+    private final class IdempotentWrite {
+        private final byte[] entry;
+        private final Transaction transaction;
+        private final boolean givesUp;
+
+        /** The error of the last attempt with an unknown outcome, or of a later one that was evaluated. */
+        private volatile @Nullable ServiceException error;
+
+        /** If {@link #givesUp}: until when a leader may still accept an attempt whose outcome is unknown. */
+        private volatile long inFlightUntil;
+
+        IdempotentWrite(byte[] entry, Transaction transaction, boolean givesUp) {
+            this.entry = entry;
+            this.transaction = transaction;
+            this.givesUp = givesUp;
         }
-        try (DataInputStream in = new DataInputStream(reply.newInput())) {
-            return Answer.decode(in);
-        } catch (IOException e) {
-            return Answer.refused(Proposal.unknown(String.valueOf(e.getMessage())));
+
+        CompletableFuture<Outcome> send(Deadline deadline) {
+            CompletableFuture<Outcome> done = new CompletableFuture<>();
+            var unused = retry(deadline, this::attempt).whenComplete((outcome, failure) -> {
+                ServiceException reported = error;
+                long left = inFlightUntil + MAX_CLOCK_SKEW_MILLIS - clock.millis();
+                if (failure == null) {
+                    done.complete(outcome);
+                } else if (reported == null) {
+                    done.completeExceptionally(failure);
+                } else if (givesUp && left > 0) {
+                    machine.after(left, () -> done.completeExceptionally(reported));
+                } else {
+                    done.completeExceptionally(reported);
+                }
+            });
+            return done;
+        }
+
+        private CompletableFuture<Attempt<Outcome>> attempt() {
+            byte[] next = error == null ? entry : entry.clone(); // A log may hold these bytes, which must not change.
+            long until = clock.millis() + MAX_TRANSIT_MILLIS;
+            if (givesUp) {
+                if (contact.isLost()) {
+                    return CompletableFuture.failedFuture(new ServiceException(
+                            Reason.UNAVAILABLE, GroupContext.title(client.group()) + " is out of reach"));
+                }
+                TransactionForm.expire(next, until);
+            }
+            return sendToLeader(next, transaction, givesUp ? HAND_OFF_TIMEOUT_MILLIS : ATTEMPT_TIMEOUT_MILLIS)
+                    .thenApply(result -> {
+                        if (result instanceof Attempt.Failed<Outcome> failed
+                                && !NOT_EVALUATED.contains(failed.error().reason())) {
+                            error = failed.error();
+                        }
+                        if (result.failedWith(Reason.OUTCOME_UNKNOWN)) {
+                            inFlightUntil = until;
+                            return Attempt.retry(Cause.IDEMPOTENT);
+                        }
+                        return result;
+                    });
+        }
+    }
+
+    /** Tracks whether the group is reachable. */
+    Contact contact() {
+        return contact;
+    }
+
+    /** Probes the leader if {@link #contact} asks for it. Called once per second. */
+    void checkContact() {
+        if (!contact.isDue()) {
+            return;
+        }
+        long now = contact.now();
+        try {
+            var unused = probeLeader().thenAccept(confirmed -> {
+                if (confirmed) {
+                    contact.heard(now);
+                }
+            });
+        } catch (ServiceException e) {
+            // This node was removed or stopped.
+        }
+    }
+
+    /** Whether the leader can confirm its leadership, regardless of how far the local replica lags. */
+    private CompletableFuture<Boolean> probeLeader() {
+        PeerId leader = leads.get();
+        if (leader == null) {
+            return CompletableFuture.completedFuture(false);
+        }
+        return localService != null && localService.isAt(leader)
+                ? localService.isUpToDate()
+                : client.isUpToDate(leader);
+    }
+
+    /** Explains why the group does not respond, assuming that it does not. */
+    String problem() {
+        String group = GroupContext.title(client.group());
+        try {
+            PeerId leader = leads.get();
+            return leader == null || localService != null && localService.isAt(leader)
+                    ? "no node leads " + group + ": a majority has to be up and connected"
+                    : leader.getEndpoint() + ", which leads " + group + ", does not answer this node";
+        } catch (ServiceException e) {
+            return String.valueOf(e.getMessage()); // This node was removed or stopped.
         }
     }
 }

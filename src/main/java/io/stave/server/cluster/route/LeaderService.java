@@ -4,26 +4,27 @@ import com.alipay.sofa.jraft.entity.PeerId;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.UnsafeByteOperations;
 import io.stave.server.cluster.group.Member;
-import io.stave.server.replica.codec.Answer;
+import io.stave.server.replica.codec.OutcomeCodec;
 import io.stave.server.replica.codec.TransactionForm;
 import io.stave.server.replica.procedures.Turns;
+import io.stave.server.service.Attempt;
+import io.stave.server.service.Attempt.Cause;
 import io.stave.server.service.ServiceException;
 import io.stave.server.service.ServiceException.Reason;
 import io.stave.server.service.Transaction;
-import java.util.Objects;
+import io.stave.server.service.Transaction.Outcome;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
-import org.jspecify.annotations.Nullable;
 
 /**
- * What a node does for a group that it leads: gives transactions to the log, its own and those that the
- * {@link LeaderClient} of another node passes on.
+ * The leader's entry point for writes, both local ones and those that another node's {@link LeaderClient} forwards.
  *
- * <p>A request between nodes is an encoded transaction, and its answer an {@link Answer}, or empty if the node does not
- * lead. An empty request asks whether the node has all that was acknowledged; the answer comes when it has.
+ * <p>A forwarded request is an encoded transaction. The reply is in the format of {@link OutcomeCodec}, or empty if the
+ * write was not executed and can be retried. An empty request asks for a reply once this node has every acknowledged
+ * write.
  */
 public final class LeaderService {
 
@@ -60,20 +61,21 @@ public final class LeaderService {
 
     /** Whether this node has all that was acknowledged, which it knows if it leads. */
     CompletableFuture<Boolean> isUpToDate() {
-        return freshness.upToDateOrNot().thenApply(Objects::nonNull);
+        return freshness.catchUp().thenApply(result -> result instanceof Attempt.Done);
     }
 
-    /** Gives a transaction to the log; completes with null if this node does not lead, and nothing was done. */
-    CompletableFuture<@Nullable Answer> take(byte[] entry, Transaction transaction) {
+    /** Checks the quota and appends a transaction to the log. */
+    CompletableFuture<Attempt<Outcome>> take(byte[] entry, Transaction transaction) {
         Member here = member.get();
         ServiceException refusal = here.leads() ? here.replica().refusal(transaction) : null;
         if (refusal != null) {
-            return CompletableFuture.completedFuture(Answer.refused(refusal));
+            return CompletableFuture.completedFuture(Attempt.failed(refusal));
         }
         taken.incrementAndGet();
-        CompletableFuture<@Nullable Answer> answer =
-                resigned ? CompletableFuture.completedFuture(null) : here.append(entry, transaction);
-        return answer.whenComplete((known, failure) -> taken.decrementAndGet());
+        CompletableFuture<Attempt<Outcome>> result = resigned
+                ? CompletableFuture.completedFuture(Attempt.retry(Cause.NOT_LEADER))
+                : here.append(entry, transaction);
+        return result.whenComplete((known, failure) -> taken.decrementAndGet());
     }
 
     /**
@@ -118,24 +120,24 @@ public final class LeaderService {
         try {
             transaction = TransactionForm.read(entry);
         } catch (ServiceException e) {
-            return CompletableFuture.completedFuture(encode(Answer.refused(e)));
+            return CompletableFuture.completedFuture(encode(Attempt.failed(e)));
         }
         return turns.afterScripts(transaction, () -> encode(take(entry, transaction)));
     }
 
     /**
-     * The answer for another node. One that cannot be sent, for want of memory for example, must not look as if nothing
-     * was done: the other node would send the write again.
+     * Encodes the reply to a forwarded write. If that fails, for example for lack of memory, the reply must not be
+     * empty: the peer would send the write again.
      */
-    public static CompletableFuture<ByteString> encode(CompletableFuture<@Nullable Answer> taken) {
-        return taken.thenApply(answer -> answer == null ? ByteString.EMPTY : encode(answer))
-                .exceptionally(failure -> encode(Answer.refused(new ServiceException(
+    public static CompletableFuture<ByteString> encode(CompletableFuture<Attempt<Outcome>> taken) {
+        return taken.thenApply(result -> result instanceof Attempt.Retryable ? ByteString.EMPTY : encode(result))
+                .exceptionally(failure -> encode(Attempt.failed(new ServiceException(
                         Reason.OUTCOME_UNKNOWN,
                         "the leader could not send its answer, and this write may have taken effect or not: "
                                 + RemoteShard.refusal(failure).getMessage()))));
     }
 
-    private static ByteString encode(Answer answer) {
-        return UnsafeByteOperations.unsafeWrap(answer.encode());
+    private static ByteString encode(Attempt<Outcome> result) {
+        return UnsafeByteOperations.unsafeWrap(OutcomeCodec.encode(result));
     }
 }

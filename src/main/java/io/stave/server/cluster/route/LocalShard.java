@@ -13,6 +13,8 @@ import io.stave.server.replica.KeyWatch;
 import io.stave.server.replica.Replica;
 import io.stave.server.replica.procedures.Procedures;
 import io.stave.server.replica.procedures.Turns;
+import io.stave.server.service.Attempt;
+import io.stave.server.service.Attempt.Cause;
 import io.stave.server.service.Command;
 import io.stave.server.service.HandOff;
 import io.stave.server.service.Key;
@@ -180,7 +182,7 @@ public final class LocalShard implements Shard, KeyWatch.Watched, AutoCloseable 
     }
 
     private CompletableFuture<Replica> upToDate(Deadline deadline) {
-        return toLeader.untilLed(deadline, freshness::upToDateOrNot);
+        return toLeader.retry(deadline, freshness::catchUp);
     }
 
     /** The time by which keys expire, by the clock of the log. */
@@ -271,11 +273,11 @@ public final class LocalShard implements Shard, KeyWatch.Watched, AutoCloseable 
                         return context.node()
                                 .procedures()
                                 .call(wanted, new Led())
-                                .thenApply(answers -> answers);
+                                .thenApply(Attempt::done);
                     }
                     return known == null || deadline.isOver()
-                            ? CompletableFuture.completedFuture(null)
-                            : calls.call(wanted, deadline).thenApply(answers -> answers);
+                            ? CompletableFuture.completedFuture(Attempt.retry(Cause.NO_LEADER))
+                            : calls.call(wanted, deadline).thenApply(Attempt::done);
                 },
                 calls::unanswered);
     }

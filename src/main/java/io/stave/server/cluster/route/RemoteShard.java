@@ -9,8 +9,10 @@ import io.stave.server.cluster.group.GroupContext;
 import io.stave.server.cluster.group.NodeContext;
 import io.stave.server.cluster.machine.Machine;
 import io.stave.server.cluster.members.Members;
-import io.stave.server.replica.codec.Answer;
+import io.stave.server.replica.codec.OutcomeCodec;
 import io.stave.server.replica.codec.TransactionForm;
+import io.stave.server.service.Attempt;
+import io.stave.server.service.Attempt.Cause;
 import io.stave.server.service.Command;
 import io.stave.server.service.Key;
 import io.stave.server.service.KeyValueService.Consistency;
@@ -88,7 +90,8 @@ public final class RemoteShard implements Shard {
             ServiceException tooLong = LeaderClient.tooLong(encoded);
             return tooLong != null
                     ? CompletableFuture.failedFuture(tooLong)
-                    : read(ShardClient.READ, consistency, encoded, ANSWER_MILLIS, deadline, in -> Answer.decode(in)
+                    : read(ShardClient.READ, consistency, encoded, ANSWER_MILLIS, deadline, in -> OutcomeCodec.decode(
+                                    in)
                             .get());
         }
         if (consistency == Consistency.ONE) {
@@ -132,7 +135,7 @@ public final class RemoteShard implements Shard {
                     }
                     if (reply.size() > 1) {
                         try (DataInputStream in = new DataInputStream(reply.newInput())) {
-                            Outcome unused = Answer.decode(in).get();
+                            Outcome unused = OutcomeCodec.decode(in).get();
                         } catch (IOException e) {
                             throw unconfirmed();
                         }
@@ -195,13 +198,14 @@ public final class RemoteShard implements Shard {
                 () -> {
                     List<Endpoint> known = inOrder(consistency);
                     if (known.isEmpty()) {
-                        // The only one is this node, which is about to start or make its replica.
-                        return CompletableFuture.completedFuture(null);
+                        // The only replica is on this node, and is still being opened or created.
+                        return CompletableFuture.completedFuture(Attempt.retry(Cause.PEER_UNAVAILABLE));
                     }
                     Endpoint node = known.get(tries.getAndIncrement() % known.size());
                     return client.ask(node, what, request, millis)
-                            .handle((reply, failure) ->
-                                    failure != null || reply.isEmpty() ? null : decode(node, reply, decoder));
+                            .handle((reply, failure) -> failure != null
+                                    ? Attempt.retry(Cause.PEER_UNAVAILABLE)
+                                    : decode(node, reply, decoder));
                 },
                 () -> new ServiceException(
                         Reason.UNAVAILABLE, "no node with " + GroupContext.title(client.group()) + " answers"));
@@ -218,21 +222,22 @@ public final class RemoteShard implements Shard {
         return known;
     }
 
-    /** Reads what a node has answered; null if another one may give a better answer. */
-    static <T> @Nullable T decode(Endpoint node, ByteString reply, Decoder<T> decoder) {
+    /** Decodes a reply of {@link ShardService}. It is retryable if the peer is unavailable: another one may not be. */
+    static <T> Attempt<T> decode(Endpoint node, ByteString reply, Decoder<T> decoder) {
+        if (reply.isEmpty()) {
+            return Attempt.retry(Cause.PEER_UNAVAILABLE);
+        }
         try (DataInputStream in = new DataInputStream(reply.newInput())) {
             if (in.readByte() == ShardService.ANSWERED) {
-                return decoder.decode(in);
+                return Attempt.done(decoder.decode(in));
             }
-            Outcome refused = Answer.decode(in).get();
+            Outcome refused = OutcomeCodec.decode(in).get();
             throw new IOException("a refusal without a reason: " + refused);
         } catch (ServiceException e) {
-            if (e.reason() == Reason.UNAVAILABLE) {
-                return null;
-            }
-            throw e;
+            return e.reason() == Reason.UNAVAILABLE ? Attempt.retry(Cause.PEER_UNAVAILABLE) : Attempt.failed(e);
         } catch (IOException e) {
-            throw new ServiceException(Reason.UNAVAILABLE, node + " gives an answer that this release cannot read", e);
+            return Attempt.failed(new ServiceException(
+                    Reason.UNAVAILABLE, node + " gives an answer that this release cannot read", e));
         }
     }
 

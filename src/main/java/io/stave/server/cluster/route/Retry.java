@@ -1,58 +1,60 @@
 package io.stave.server.cluster.route;
 
+import io.stave.server.service.Attempt;
 import io.stave.server.service.ServiceException;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/** Tries a request again while nothing was done for it. Whatever may have been done is for the caller to judge. */
+/** Repeats a request until an {@link Attempt} is no longer retryable or the deadline passes. */
 final class Retry {
 
     /**
-     * Each further pause is a millisecond longer: most waits are short, and thousands of requests may share a long one.
+     * Each further pause is a millisecond longer: most waits are short, but thousands of requests may share a long one.
      */
     private static final int FIRST_PAUSE_MILLIS = 20;
 
     private Retry() {}
 
     /**
-     * Completes with what an attempt has, or fails as it does.
+     * Completes with the value of the first attempt that is done, or fails with the error of the first that fails.
      *
-     * @param attempt completes with null if nothing was done
-     * @param otherwise says why there is no answer when the time is up
+     * @param timeout creates the error to fail with when the deadline passes
      */
-    static <T> CompletableFuture<T> until(
-            Deadline deadline, Supplier<CompletableFuture<@Nullable T>> attempt, Supplier<ServiceException> otherwise) {
+    static <T extends @Nullable Object> CompletableFuture<T> until(
+            Deadline deadline, Supplier<CompletableFuture<Attempt<T>>> attempt, Supplier<ServiceException> timeout) {
         CompletableFuture<T> done = new CompletableFuture<>();
-        attempt(deadline, attempt, otherwise, done, FIRST_PAUSE_MILLIS);
+        attempt(deadline, attempt, timeout, done, FIRST_PAUSE_MILLIS);
         return done;
     }
 
-    private static <T> void attempt(
+    private static <T extends @Nullable Object> void attempt(
             Deadline deadline,
-            Supplier<CompletableFuture<@Nullable T>> attempt,
-            Supplier<ServiceException> otherwise,
+            Supplier<CompletableFuture<Attempt<T>>> attempt,
+            Supplier<ServiceException> timeout,
             CompletableFuture<T> done,
             int pauseMillis) {
-        CompletableFuture<@Nullable T> tried;
+        CompletableFuture<Attempt<T>> tried;
         try {
             tried = attempt.get();
-        } catch (RuntimeException | OutOfMemoryError e) { // or whoever has asked would wait for ever
+        } catch (RuntimeException | OutOfMemoryError e) { // or the caller would wait forever
             tried = CompletableFuture.failedFuture(e);
         }
         var unused = tried.whenComplete((result, failure) -> {
             if (failure != null) {
                 done.completeExceptionally(ServiceException.cause(failure));
-            } else if (result != null) {
-                done.complete(result);
+            } else if (result instanceof Attempt.Done<T> success) {
+                done.complete(success.value());
+            } else if (result instanceof Attempt.Failed<T> failed) {
+                done.completeExceptionally(failed.error());
             } else if (deadline.isOver()) {
-                done.completeExceptionally(otherwise.get());
+                done.completeExceptionally(timeout.get());
             } else {
                 deadline.machine().after(pauseMillis, () -> {
-                    if (deadline.isOver()) { // The process may have stood still for any time.
-                        done.completeExceptionally(otherwise.get());
+                    if (deadline.isOver()) { // The process may have been paused for any length of time.
+                        done.completeExceptionally(timeout.get());
                     } else {
-                        attempt(deadline, attempt, otherwise, done, pauseMillis + 1);
+                        attempt(deadline, attempt, timeout, done, pauseMillis + 1);
                     }
                 });
             }

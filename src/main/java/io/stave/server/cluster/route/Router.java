@@ -6,6 +6,8 @@ import static java.util.stream.Collectors.toList;
 
 import io.stave.server.cluster.group.GroupContext;
 import io.stave.server.cluster.route.ShardMap.Part;
+import io.stave.server.service.Attempt;
+import io.stave.server.service.Attempt.Cause;
 import io.stave.server.service.Command;
 import io.stave.server.service.Key;
 import io.stave.server.service.KeyValueService.Consistency;
@@ -142,10 +144,7 @@ public final class Router {
         return RemoteShard.refusal(failure).reason() == Reason.MOVED;
     }
 
-    /** What a shard has answered, which may be that there is nothing. */
-    private record Answered<T extends @Nullable Object>(T it) {}
-
-    /** Asks again while a shard says that another one has the keys. */
+    /** Refreshes the shard map and repeats the call while a shard reports that the keys have moved. */
     private <T extends @Nullable Object> CompletableFuture<T> retryIfMoved(
             Function<Deadline, CompletableFuture<T>> call) {
         Deadline deadline = deadline();
@@ -154,23 +153,21 @@ public final class Router {
             return first;
         }
         AtomicReference<@Nullable CompletableFuture<T>> begun = new AtomicReference<>(first);
-        return Retry.<Answered<T>>until(
-                        deadline,
-                        () -> {
-                            CompletableFuture<T> tried = begun.getAndSet(null);
-                            if (tried == null) {
-                                ShardMap unused = shards.refresh();
-                                tried = begin(() -> call.apply(deadline));
-                            }
-                            return tried.<@Nullable Answered<T>>thenApply(Answered::new)
-                                    .exceptionallyCompose(failure -> isMoved(failure)
-                                            ? CompletableFuture.completedFuture(null)
-                                            : CompletableFuture.failedFuture(failure));
-                        },
-                        () -> new ServiceException(
-                                Reason.UNAVAILABLE,
-                                "the shard with these keys is being made; nothing was done, try again"))
-                .thenApply(Answered::it);
+        return Retry.until(
+                deadline,
+                () -> {
+                    CompletableFuture<T> tried = begun.getAndSet(null);
+                    if (tried == null) {
+                        ShardMap unused = shards.refresh();
+                        tried = begin(() -> call.apply(deadline));
+                    }
+                    return tried.thenApply(Attempt::<T>done)
+                            .exceptionallyCompose(failure -> isMoved(failure)
+                                    ? CompletableFuture.completedFuture(Attempt.retry(Cause.MOVED))
+                                    : CompletableFuture.failedFuture(failure));
+                },
+                () -> new ServiceException(
+                        Reason.UNAVAILABLE, "the shard with these keys is being made; nothing was done, try again"));
     }
 
     private static <T extends @Nullable Object> CompletableFuture<T> begin(Supplier<CompletableFuture<T>> call) {

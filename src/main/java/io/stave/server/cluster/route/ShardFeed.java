@@ -11,6 +11,8 @@ import io.stave.server.replica.feed.Changed;
 import io.stave.server.replica.feed.KeyChange;
 import io.stave.server.replica.feed.Position;
 import io.stave.server.replica.feed.Watchers;
+import io.stave.server.service.Attempt;
+import io.stave.server.service.Attempt.Cause;
 import io.stave.server.service.ChangedKeys;
 import io.stave.server.service.KeyValueService.Consistency;
 import io.stave.server.service.ServiceException;
@@ -210,11 +212,11 @@ public final class ShardFeed implements Watchers.Source {
                             .handle((done, failure) -> {
                                 if (failure != null
                                         && RemoteShard.refusal(failure).reason() == Reason.MOVED) {
-                                    return null;
+                                    return Attempt.retry(Cause.MOVED);
                                 }
                                 Map<Part, T> found = new LinkedHashMap<>();
                                 answers.forEach((part, answer) -> found.put(part, answer.join()));
-                                return found;
+                                return Attempt.done(found);
                             });
                 },
                 () -> new ServiceException(Reason.UNAVAILABLE, "a shard is being made; try again"));

@@ -5,8 +5,9 @@ import com.alipay.sofa.jraft.rpc.RpcProcessor;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.BytesValue;
 import com.google.protobuf.UnsafeByteOperations;
-import io.stave.server.replica.codec.Answer;
+import io.stave.server.replica.codec.OutcomeCodec;
 import io.stave.server.replica.codec.TransactionForm;
+import io.stave.server.service.Attempt;
 import io.stave.server.service.KeyValueService.Consistency;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -87,17 +88,15 @@ public final class ShardService implements RpcProcessor<BytesValue> {
     private static CompletableFuture<ByteString> confirm(LocalShard shard) {
         return shard.freshness()
                 .everywhere()
-                .handle((done, failure) -> ByteString.copyFrom(
-                        failure == null
-                                ? new byte[] {1}
-                                : Answer.refused(RemoteShard.refusal(failure)).encode()));
+                .handle((done, failure) ->
+                        ByteString.copyFrom(failure == null ? new byte[] {1} : encodeError(failure)));
     }
 
     /** Answers {@link RemoteShard#execute} of another node. */
     private static CompletableFuture<ByteString> answer(Shard shard, ByteString request) {
         return reply(
                 request, wanted -> shard.execute(TransactionForm.read(wanted), LEVELS[request.byteAt(0)], soon(shard))
-                        .thenApply(outcome -> Answer.of(outcome).encode()));
+                        .thenApply(outcome -> OutcomeCodec.encode(Attempt.done(outcome))));
     }
 
     /** Answers {@link RemoteShard#ask} of another node. */
@@ -127,9 +126,12 @@ public final class ShardService implements RpcProcessor<BytesValue> {
         } catch (RuntimeException e) {
             found = CompletableFuture.failedFuture(e);
         }
-        return found.handle((bytes, failure) -> failure == null
-                ? reply(ANSWERED, bytes)
-                : reply(REFUSED, Answer.refused(RemoteShard.refusal(failure)).encode()));
+        return found.handle(
+                (bytes, failure) -> failure == null ? reply(ANSWERED, bytes) : reply(REFUSED, encodeError(failure)));
+    }
+
+    static byte[] encodeError(Throwable failure) {
+        return OutcomeCodec.encode(Attempt.failed(RemoteShard.refusal(failure)));
     }
 
     static ByteString answered(byte[] answer) {

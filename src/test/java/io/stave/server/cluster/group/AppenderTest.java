@@ -1,10 +1,11 @@
 package io.stave.server.cluster.group;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
-import static org.junit.jupiter.api.Assertions.assertNull;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.stave.server.replica.codec.Answer;
 import io.stave.server.replica.codec.TransactionForm;
+import io.stave.server.service.Attempt;
+import io.stave.server.service.Attempt.Cause;
 import io.stave.server.service.Command;
 import io.stave.server.service.Command.Put;
 import io.stave.server.service.Condition;
@@ -23,20 +24,20 @@ class AppenderTest extends TestLeader {
     private static final Transaction LOCK = Transaction.of(
             new Put(KEY, new byte[1], null, Command.in(TimeUnit.MINUTES.toMillis(1)), Condition.ABSENT, false));
 
-    private CompletableFuture<Answer> answerAfter(long seconds) {
-        CompletableFuture<Answer> answer = appender.append(TransactionForm.encode(LOCK), LOCK);
+    private CompletableFuture<Attempt<Outcome>> answerAfter(long seconds) {
+        CompletableFuture<Attempt<Outcome>> answer = appender.append(TransactionForm.encode(LOCK), LOCK);
         nanos += TimeUnit.SECONDS.toNanos(seconds);
-        ((Proposal) log.remove().getDone()).applied(Answer.of(new Outcome(true, -1, List.of())));
+        ((Proposal) log.remove().getDone()).applied(Attempt.done(new Outcome(true, -1, List.of())));
         return answer;
     }
 
     /** The next leader may have given it to somebody else by now. */
     @Test
     void aLateAnswerAboutALockIsGivenByWhoStillLeads() {
-        assertNull(answerAfter(9).join().refusal());
+        assertTrue(answerAfter(9).join().get().applied());
         leads = false;
-        assertNull(answerAfter(0).join().refusal());
-        assertEquals(Reason.OUTCOME_UNKNOWN, answerAfter(9).join().refusal().reason());
+        assertTrue(answerAfter(0).join().get().applied());
+        assertTrue(answerAfter(9).join().failedWith(Reason.OUTCOME_UNKNOWN));
     }
 
     /** Its sender has taken the write itself, or told his client that nothing was done. */
@@ -44,8 +45,8 @@ class AppenderTest extends TestLeader {
     void whatItsSenderHasGivenUpDoesNotComeIntoTheLog() {
         byte[] entry = TransactionForm.encode(LOCK);
         TransactionForm.expire(entry, 1);
-        CompletableFuture<Answer> answer = appender.append(entry, LOCK);
+        CompletableFuture<Attempt<Outcome>> answer = appender.append(entry, LOCK);
         assertEquals(0, log.size());
-        assertNull(answer.join());
+        assertEquals(Attempt.retry(Cause.EXPIRED), answer.join());
     }
 }

@@ -4,7 +4,6 @@ import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertInstanceOf;
-import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.alipay.sofa.jraft.Iterator;
@@ -30,6 +29,8 @@ import io.stave.server.cluster.wire.Authority;
 import io.stave.server.cluster.wire.Listener;
 import io.stave.server.cluster.wire.Network;
 import io.stave.server.cluster.wire.TransferPace;
+import io.stave.server.service.Attempt;
+import io.stave.server.service.Attempt.Cause;
 import java.io.InputStream;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
@@ -86,7 +87,9 @@ class JRaftInternalsTest {
     void anEntryThatNobodyLeadsIsNotTaken() {
         Proposal proposal = new Proposal(new TransferPace(System::nanoTime));
         node.apply(new Task(ByteBuffer.allocate(1), proposal));
-        assertNull(proposal.answer().orTimeout(1, TimeUnit.MINUTES).join());
+        assertEquals(
+                Attempt.retry(Cause.NOT_LEADER),
+                proposal.result().orTimeout(1, TimeUnit.MINUTES).join());
     }
 
     @Test

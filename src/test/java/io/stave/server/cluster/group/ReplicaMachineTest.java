@@ -76,7 +76,7 @@ class ReplicaMachineTest {
     @Test
     void whoHasHeardOfHisWriteCanReadIt() {
         List<Long> applied = new ArrayList<>();
-        var unused = proposal.answer().thenAccept(answer -> applied.add(replica.applied()));
+        var unused = proposal.result().thenAccept(answer -> applied.add(replica.applied()));
         apply(PUT);
         assertEquals(List.of(1L), applied);
     }
@@ -87,7 +87,7 @@ class ReplicaMachineTest {
         apply(PUT, new byte[] {99});
         assertEquals(2, rolledBack);
         assertEquals(0, replica.applied());
-        assertFalse(proposal.answer().isDone());
+        assertFalse(proposal.result().isDone());
         assertTrue(machine.failure().contains("cannot be applied"), machine.failure());
     }
 }

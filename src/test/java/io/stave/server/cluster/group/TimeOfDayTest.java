@@ -6,12 +6,13 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.alipay.sofa.jraft.entity.Task;
 import io.stave.server.replica.Due;
-import io.stave.server.replica.codec.Answer;
 import io.stave.server.replica.codec.TransactionForm;
+import io.stave.server.service.Attempt;
 import io.stave.server.service.Command.Put;
 import io.stave.server.service.Condition;
 import io.stave.server.service.Times;
 import io.stave.server.service.Transaction;
+import io.stave.server.service.Transaction.Outcome;
 import io.stave.server.service.Value;
 import java.nio.ByteBuffer;
 import java.util.List;
@@ -42,7 +43,7 @@ class TimeOfDayTest extends TestLeader {
 
     private void applyNext() {
         Task entry = log.remove();
-        Answer answer = replica.apply(replica.applied() + 1, entry.getData());
+        Attempt<Outcome> answer = replica.apply(replica.applied() + 1, entry.getData());
         replica.commit();
         ((Proposal) entry.getDone()).applied(answer);
     }

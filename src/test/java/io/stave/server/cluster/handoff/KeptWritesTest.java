@@ -27,8 +27,9 @@ import io.stave.server.cluster.route.ShardMap;
 import io.stave.server.cluster.route.ShardSource;
 import io.stave.server.cluster.wire.Link;
 import io.stave.server.replica.Replica;
-import io.stave.server.replica.codec.Answer;
+import io.stave.server.replica.codec.OutcomeCodec;
 import io.stave.server.replica.codec.TransactionForm;
+import io.stave.server.service.Attempt;
 import io.stave.server.service.Command;
 import io.stave.server.service.Command.Delete;
 import io.stave.server.service.Command.Put;
@@ -128,8 +129,9 @@ class KeptWritesTest {
 
     private void acknowledge(Endpoint leader, Message request, long millis, Link.Callback callback) {
         missed.add(((BytesValue) request).getValue().toByteArray());
-        Answer done = Answer.of(new Outcome(true, -1, List.of(Result.received(Result.Status.DONE, null, 0, 1))));
-        callback.accept(BytesValue.of(ByteString.copyFrom(done.encode())), null);
+        Attempt<Outcome> done =
+                Attempt.done(new Outcome(true, -1, List.of(Result.received(Result.Status.DONE, null, 0, 1))));
+        callback.accept(BytesValue.of(ByteString.copyFrom(OutcomeCodec.encode(done))), null);
     }
 
     private static Put put(String value) {
@@ -156,7 +158,7 @@ class KeptWritesTest {
         Replica replica = shard.replica();
         for (byte[] entry : missed) {
             TransactionForm.stamp(entry, replica.time() + 1_000);
-            Answer unused = replica.apply(replica.applied() + 1, ByteBuffer.wrap(entry));
+            Attempt<Outcome> unused = replica.apply(replica.applied() + 1, ByteBuffer.wrap(entry));
             replica.commit();
         }
         missed.clear();

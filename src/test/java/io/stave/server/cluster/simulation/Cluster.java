@@ -12,13 +12,14 @@ import io.stave.server.cluster.route.ShardMap.Part;
 import io.stave.server.cluster.simulation.Computer.Files;
 import io.stave.server.cluster.simulation.EngineFiles.Snapshot;
 import io.stave.server.replica.Replica;
-import io.stave.server.replica.codec.Answer;
 import io.stave.server.replica.codec.TransactionForm;
+import io.stave.server.service.Attempt;
 import io.stave.server.service.Command;
 import io.stave.server.service.Key;
 import io.stave.server.service.Offspring;
 import io.stave.server.service.Slots;
 import io.stave.server.service.Transaction;
+import io.stave.server.service.Transaction.Outcome;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -109,7 +110,7 @@ final class Cluster {
         byte[] entry = TransactionForm.encode(new Transaction(List.of(), List.of(), false, null));
         TransactionForm.stamp(entry, EPOCH_MILLIS);
         try (Replica replica = Process.replica(data, unused -> new CompletableFuture<>())) {
-            Answer unused = replica.apply(1, ByteBuffer.wrap(entry));
+            Attempt<Outcome> unused = replica.apply(1, ByteBuffer.wrap(entry));
             replica.commit();
         }
         return new Snapshot(new LogId(1, 1), data);

@@ -5,8 +5,8 @@ import static java.nio.charset.StandardCharsets.US_ASCII;
 import io.stave.engine.io.CrashState;
 import io.stave.engine.io.SimulatedDirectory;
 import io.stave.server.replica.Replica;
-import io.stave.server.replica.codec.Answer;
 import io.stave.server.replica.codec.TransactionForm;
+import io.stave.server.service.Attempt;
 import io.stave.server.service.Command;
 import io.stave.server.service.Command.Add;
 import io.stave.server.service.Command.Copy;
@@ -16,6 +16,7 @@ import io.stave.server.service.HandOff;
 import io.stave.server.service.Key;
 import io.stave.server.service.ServiceException.Reason;
 import io.stave.server.service.Transaction;
+import io.stave.server.service.Transaction.Outcome;
 import io.stave.server.service.Value;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
@@ -38,13 +39,13 @@ final class History {
     static final Value MOVED = Value.of(new byte[0], null, 0, Value.NEVER, 0);
 
     /** An entry of a log that a client has caused, and what became of it. */
-    record Applied(Group group, long index, Transaction transaction, Answer answer) {
+    record Applied(Group group, long index, Transaction transaction, Attempt<Outcome> answer) {
 
         /** Whether it has done all that it says. */
         boolean isDone() {
-            return answer.outcome() != null
-                    && answer.outcome().applied()
-                    && answer.outcome().result().done();
+            return answer instanceof Attempt.Done
+                    && answer.get().applied()
+                    && answer.get().result().done();
         }
 
         long appended() {
@@ -132,9 +133,9 @@ final class History {
                 byte[] entry = log.entry(index).data();
                 if (entry != null) {
                     Transaction transaction = TransactionForm.read(entry);
-                    Answer answer = replica.apply(index, ByteBuffer.wrap(entry));
+                    Attempt<Outcome> answer = replica.apply(index, ByteBuffer.wrap(entry));
                     replica.commit();
-                    if (answer.refusal() == null || answer.refusal().reason() != Reason.MOVED) {
+                    if (!answer.failedWith(Reason.MOVED)) {
                         note(new Applied(group, index, transaction, answer), replica);
                     }
                 }

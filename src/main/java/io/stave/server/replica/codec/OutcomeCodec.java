@@ -1,5 +1,6 @@
 package io.stave.server.replica.codec;
 
+import io.stave.server.service.Attempt;
 import io.stave.server.service.Result;
 import io.stave.server.service.Result.Status;
 import io.stave.server.service.ServiceException;
@@ -14,61 +15,36 @@ import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
-import org.jspecify.annotations.Nullable;
 
 /**
- * What became of a transaction that a log has applied: its outcome, or why it was refused, the same on every replica.
- * One of both is null. Nodes send it to each other, big-endian:
+ * Wire format of a transaction's outcome, or of the error that it was rejected with. Big-endian:
  *
  * <pre>
- * form = 1 (1), refused (1)
+ * version = 1 (1), refused (1)
  * if refused: reason, message, both as {@link DataOutputStream#writeUTF}
  * else: applied (1), failed (4), count of results (4), then of each:
  *   status (1), number (8), version (8), length of the value (4) or -1, and the value as it is stored
  * </pre>
  */
-public record Answer(@Nullable Outcome outcome, @Nullable ServiceException refusal) {
+public final class OutcomeCodec {
 
-    private static final byte FORM = 1;
+    private static final byte VERSION = 1;
     private static final int NO_VALUE = -1;
     private static final Status[] STATUSES = Status.values();
 
-    /** {@return an answer with an outcome} */
-    public static Answer of(Outcome outcome) {
-        return new Answer(outcome, null);
-    }
+    private OutcomeCodec() {}
 
-    /** An answer for who was refused. */
-    public static Answer refused(ServiceException refusal) {
-        return new Answer(null, refusal);
-    }
-
-    /**
-     * {@return the outcome}
-     *
-     * @throws ServiceException if it was refused
-     */
-    public Outcome get() {
-        if (refusal != null) {
-            throw refusal;
-        }
-        if (outcome == null) {
-            throw new IllegalStateException("neither outcome nor refusal");
-        }
-        return outcome;
-    }
-
-    /** {@return the bytes for another node} */
-    public byte[] encode() {
+    /** Encodes a result that is done or has failed. A retryable one is sent as an empty reply instead. */
+    public static byte[] encode(Attempt<Outcome> result) {
         ByteArrayOutputStream bytes = new ByteArrayOutputStream();
         try (DataOutputStream out = new DataOutputStream(bytes)) {
-            out.writeByte(FORM);
-            out.writeBoolean(refusal != null);
-            if (refusal != null) {
-                out.writeUTF(refusal.reason().name());
-                out.writeUTF(String.valueOf(refusal.getMessage()));
+            out.writeByte(VERSION);
+            out.writeBoolean(result instanceof Attempt.Failed);
+            if (result instanceof Attempt.Failed<Outcome> failed) {
+                out.writeUTF(failed.error().reason().name());
+                out.writeUTF(String.valueOf(failed.error().getMessage()));
             } else {
-                write(get(), out);
+                write(result.get(), out);
             }
         } catch (IOException e) {
             throw new UncheckedIOException("memory does not fail", e);
@@ -99,15 +75,15 @@ public record Answer(@Nullable Outcome outcome, @Nullable ServiceException refus
     /**
      * Reads what {@link #encode} has written.
      *
-     * @throws IOException if it is something else
+     * @throws IOException if the input is truncated or has an unknown version
      */
-    public static Answer decode(DataInputStream in) throws IOException {
-        if (in.readByte() != FORM) {
+    public static Attempt<Outcome> decode(DataInputStream in) throws IOException {
+        if (in.readByte() != VERSION) {
             throw new IOException("the other node answers in a way that this release does not know");
         }
         if (in.readBoolean()) {
             String reason = in.readUTF();
-            return refused(new ServiceException(reason(reason), in.readUTF()));
+            return Attempt.failed(new ServiceException(reason(reason), in.readUTF()));
         }
         boolean applied = in.readBoolean();
         int failed = in.readInt();
@@ -121,10 +97,10 @@ public record Answer(@Nullable Outcome outcome, @Nullable ServiceException refus
             Value value = length == NO_VALUE ? null : StoredForm.decode(ByteBuffer.wrap(in.readNBytes(length)), 0);
             results.add(Result.received(status, value, number, version));
         }
-        return of(new Outcome(applied, failed, results));
+        return Attempt.done(new Outcome(applied, failed, results));
     }
 
-    /** A reason that only a later release knows may mean anything. */
+    /** A reason that only a later release knows does not prove that nothing was written. */
     private static Reason reason(String name) {
         for (Reason reason : Reason.values()) {
             if (reason.name().equals(name)) {
