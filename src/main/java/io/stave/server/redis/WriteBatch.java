@@ -2,6 +2,7 @@ package io.stave.server.redis;
 
 import io.stave.server.redis.resp.ErrorLines;
 import io.stave.server.service.Command;
+import io.stave.server.service.Key;
 import io.stave.server.service.KeyValueService;
 import io.stave.server.service.Result;
 import io.stave.server.service.Transaction;
@@ -9,9 +10,11 @@ import io.stave.server.service.Transaction.Outcome;
 import io.stave.server.service.Value;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.function.BiConsumer;
 import org.jspecify.annotations.Nullable;
 
@@ -29,6 +32,9 @@ final class WriteBatch extends Arrival implements BiConsumer<@Nullable Outcome, 
 
     /** How many bytes its commands may bring into memory that they do not have themselves. */
     private long brought;
+
+    /** The keys that it updates in part; null while there are none. */
+    private @Nullable Set<Key> updated;
 
     /** What it has taken of the memory for requests after its connection has ended. */
     long kept;
@@ -71,16 +77,28 @@ final class WriteBatch extends Arrival implements BiConsumer<@Nullable Outcome, 
 
     void add(Pending<Outcome> reply, Command command) {
         commands.add(command);
-        brought += Rewrites.bytes(command, writes.lengthRead());
+        count(command);
         end(reply);
     }
 
     void add(Pending<Outcome> reply, List<Command> more) {
         commands.addAll(more);
         for (int i = 0; i < more.size(); i++) {
-            brought += Rewrites.bytes(more.get(i), writes.lengthRead());
+            count(more.get(i));
         }
         end(reply);
+    }
+
+    private void count(Command command) {
+        boolean isUpdate = command.isPartialUpdate() || command instanceof Command.SetExpiry;
+        if (isUpdate && updated != null && updated.contains(command.key())) {
+            return; // It shares the copy that the first update has made.
+        }
+        brought += Rewrites.bytes(command, writes.lengthRead());
+        if (command.isPartialUpdate()) {
+            updated = updated == null ? new HashSet<>() : updated;
+            updated.add(command.key());
+        }
     }
 
     private void end(Pending<Outcome> reply) {

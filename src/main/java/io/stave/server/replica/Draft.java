@@ -5,6 +5,7 @@ import io.stave.Stave;
 import io.stave.server.service.Command;
 import io.stave.server.service.Command.SetExpiry;
 import io.stave.server.service.Condition;
+import io.stave.server.service.HashCommand;
 import io.stave.server.service.Key;
 import io.stave.server.service.Procedure;
 import io.stave.server.service.ServiceException;
@@ -36,6 +37,9 @@ public final class Draft extends Round implements Procedure.Data {
     /** The approximate size of the objects that are kept for a key that was read, or for a command that wrote. */
     private static final int ENTRY_OVERHEAD = 128;
 
+    /** The approximate size of the objects that a partial update keeps for each field or range that it changes. */
+    private static final int EDIT_OVERHEAD = 192;
+
     private final ReplicaState state;
 
     /** What the store had; null in it for a key that it did not have. What was read once stays so. */
@@ -47,6 +51,7 @@ public final class Draft extends Round implements Procedure.Data {
     private long bytesAfterwards;
     private long bytesFound;
     private long bytesOfKeys;
+    private long bytesOfEdits;
     private int expiries;
 
     // Where the procedure began that runs now.
@@ -83,10 +88,22 @@ public final class Draft extends Round implements Procedure.Data {
         for (int i = 0; i < commands.size(); i++) {
             if (outcome.results().get(i).write() != null) {
                 changes.add(decided(commands.get(i)));
+                bytesOfEdits += editBytes(commands.get(i));
                 expiries += commands.get(i).hasTimes() ? 1 : 0;
             }
         }
         return outcome.ahead(state.behind(), commands);
+    }
+
+    /** {@return the memory that a partial update occupies in addition to the value, which counts once} */
+    private static long editBytes(Command command) {
+        long edits = 1;
+        if (command instanceof HashCommand.SetFields set) {
+            edits = set.fields().size();
+        } else if (command instanceof HashCommand.DeleteFields delete) {
+            edits = delete.names().size();
+        }
+        return command.isPartialUpdate() ? command.bytes() + edits * EDIT_OVERHEAD : 0;
     }
 
     /** The command without what depends on the time at which the log applies it. */
@@ -142,7 +159,7 @@ public final class Draft extends Round implements Procedure.Data {
     @Override
     public long bytesHeld() {
         long entries = (long) found.size() + changes.size();
-        return bytesFound + bytesOfKeys + entries * ENTRY_OVERHEAD + bytes() + bytesAfterwards;
+        return bytesFound + bytesOfKeys + bytesOfEdits + entries * ENTRY_OVERHEAD + bytes() + bytesAfterwards;
     }
 
     @Override
@@ -173,6 +190,11 @@ public final class Draft extends Round implements Procedure.Data {
     boolean isStored(Key key) {
         Value value = stored(key);
         return value != null && !value.hasExpired(now);
+    }
+
+    @Override
+    boolean consumesResultsAtOnce() {
+        return true;
     }
 
     @Override

@@ -1,10 +1,12 @@
 package io.stave.server.replica;
 
+import io.stave.Batch;
 import io.stave.BatchResult;
 import io.stave.Stave;
 import io.stave.server.service.Key;
 import io.stave.server.service.State.Write;
 import java.util.List;
+import java.util.function.IntToLongFunction;
 
 /**
  * A round of a server on its own: each write has a version of its own, and is judged by what its namespace may have.
@@ -36,9 +38,6 @@ final class LocalRound extends Round {
         if (usage.isLimited()) {
             usage.add(write, this);
         }
-        if (first != 0) {
-            write.numbered(first + writes().size());
-        }
     }
 
     @Override
@@ -55,22 +54,37 @@ final class LocalRound extends Round {
 
     @Override
     int writesSince(Write write) {
-        return writes().size() - writes().lastIndexOf(write);
+        return writes().size() - write.position;
+    }
+
+    @Override
+    Batch batch(Encoder encoder) {
+        if (first != 0) {
+            number(stored -> first + stored);
+        }
+        return super.batch(encoder);
     }
 
     @Override
     void committed(BatchResult result) {
+        if (first == 0) {
+            number(result::version);
+        }
+        release();
+    }
+
+    /** Only writes that reach the store consume a version, because a restart derives the next one from the store. */
+    private void number(IntToLongFunction versionOfRecord) {
         int stored = 0;
         for (Write write : writes()) {
-            if (first == 0 && !isReplaced(write)) {
-                write.numbered(result.version(stored++));
+            if (!isReplaced(write)) {
+                write.numbered(versionOfRecord.applyAsLong(stored++));
             }
-            write.value = null; // The answer needs its version alone.
         }
-        if (first == 0) {
-            writes().stream()
-                    .filter(this::isReplaced)
-                    .forEach(write -> write.numbered(newest(write).version()));
+        for (Write write : writes()) {
+            if (isReplaced(write)) {
+                write.replacedBy(newest(write));
+            }
         }
     }
 }

@@ -2,6 +2,7 @@ package io.stave.server.replica;
 
 import io.stave.BatchResult;
 import io.stave.Stave;
+import io.stave.server.replica.codec.TransactionForm;
 import io.stave.server.service.Key;
 import io.stave.server.service.State.Write;
 
@@ -38,6 +39,11 @@ final class LogRound extends Round {
     }
 
     @Override
+    boolean countsValuesOnce() {
+        return (notes & TransactionForm.COUNTS_VALUES_ONCE) != 0;
+    }
+
+    @Override
     boolean isFollowed() {
         return followed;
     }
@@ -65,6 +71,6 @@ final class LogRound extends Round {
     @Override
     void committed(BatchResult result) {
         usage.add(writes());
-        writes().forEach(write -> write.value = null); // The answers need their versions alone.
+        release();
     }
 }

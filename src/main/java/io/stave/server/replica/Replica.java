@@ -348,6 +348,7 @@ public final class Replica extends ReplicaReads implements AutoCloseable {
             return;
         }
         List<KeyChange> changed = changes.of(done);
+        int records;
         batches.writeLock().lock();
         try {
             synchronized (usage) {
@@ -355,6 +356,7 @@ public final class Replica extends ReplicaReads implements AutoCloseable {
                 if (hasIndex) {
                     batch.put(ReplicaState.APPLIED.stored(), reached.applied());
                 }
+                records = batch.count();
                 BatchResult result = store.apply(batch);
                 Expiries watched = expiries.get();
                 if (watched != null) {
@@ -367,7 +369,7 @@ public final class Replica extends ReplicaReads implements AutoCloseable {
         }
         encoder.taken();
         if (version != 0) {
-            version += done.writes().size();
+            version += records;
         }
         if (done.hasChunks()) {
             longValues.expect();

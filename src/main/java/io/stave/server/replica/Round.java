@@ -7,8 +7,8 @@ import io.stave.WriteOptions;
 import io.stave.server.replica.codec.StoredForm;
 import io.stave.server.replica.codec.TransactionForm;
 import io.stave.server.service.Command;
+import io.stave.server.service.Command.SetExpiry;
 import io.stave.server.service.HandOff;
-import io.stave.server.service.HashCommand;
 import io.stave.server.service.Key;
 import io.stave.server.service.Result;
 import io.stave.server.service.ServiceException;
@@ -30,6 +30,9 @@ import org.jspecify.annotations.Nullable;
  * Transactions that reach the store as one batch. Each sees what those before it have written, though nothing is in the
  * store yet. For the only thread that writes. {@link LocalRound} and {@link LogRound} differ in who numbers the writes,
  * and in who judges how much a namespace may have.
+ *
+ * <p>Consecutive partial updates of a key are coalesced: the store receives only the last state, and the value counts
+ * once towards the limits.
  */
 abstract class Round extends State {
 
@@ -66,8 +69,14 @@ abstract class Round extends State {
     /** Bytes of values that the answers have. */
     private long read;
 
-    /** What {@link #bytes} was when the transaction began. */
-    private long start;
+    /** The bytes that count towards {@link #mostWritten} for the current transaction. */
+    private long written;
+
+    /** The position of the first write of the current transaction. */
+    private int firstOfTransaction;
+
+    /** The key that the current command updates in part, so that its write is replaceable; otherwise null. */
+    private @Nullable Key updated;
 
     private final List<Write> writes = new ArrayList<>();
 
@@ -102,6 +111,19 @@ abstract class Round extends State {
         return 0;
     }
 
+    /**
+     * Whether the limits of a transaction count a repeatedly updated value once. This decides which transactions are
+     * refused, so all replicas must agree on it for each entry.
+     */
+    boolean countsValuesOnce() {
+        return true;
+    }
+
+    /** Whether the result of a single command is consumed on this thread before the next command is applied. */
+    boolean consumesResultsAtOnce() {
+        return false;
+    }
+
     /** Whether deletes, and what expires, are noted for those who follow the changes of a log. */
     boolean isFollowed() {
         return false;
@@ -114,7 +136,8 @@ abstract class Round extends State {
      */
     Outcome apply(Transaction transaction) {
         int before = writes.size();
-        start = bytes;
+        firstOfTransaction = before;
+        written = 0;
         boolean applied = false;
         try {
             Outcome outcome = transaction.idempotency() == null
@@ -165,12 +188,43 @@ abstract class Round extends State {
 
     private Result apply(Command command, Transaction transaction) {
         conditional = command.isConditional() || !transaction.requirements().isEmpty();
-        Result result = command.apply(this);
-        if (command instanceof HashCommand && transaction.idempotency() == null && result.write() != null) {
-            result.write().replaceable = true; // Redis clients hear no versions, and many may change one hash at once.
+        updated = transaction.idempotency() == null && isCoalesced(command) ? command.key() : null;
+        if (updated == null && !consumesResultsAtOnce()) {
+            keepEarlierUpdate(command.key());
         }
-        read += result.value() == null ? 0 : result.value().bytes().length;
+        Result result = command.apply(this);
+        if (command instanceof SetExpiry && countsValuesOnce()) {
+            return result.withoutValue();
+        }
+        Value value = result.value();
+        if (value != null) {
+            boolean staysHere =
+                    consumesResultsAtOnce() && transaction.commands().size() == 1;
+            read += staysHere ? value.inlineLength() : value.bytes().length;
+        }
         return result;
+    }
+
+    /** An expiry change joins a series of partial updates, because clients often follow each update with one. */
+    private boolean isCoalesced(Command command) {
+        if (!(command instanceof SetExpiry)) {
+            return command.isPartialUpdate();
+        }
+        Write previous = latest.get(command.key());
+        return previous != null && previous.replaceable && (consumesResultsAtOnce() || isOfTransaction(previous));
+    }
+
+    /** Another client may be about to see the value and its version, so the store must receive that very state. */
+    private void keepEarlierUpdate(Key key) {
+        Write earlier = latest.get(key);
+        if (earlier != null && earlier.replaceable && earlier.value != null && !isOfTransaction(earlier)) {
+            earlier.replaceable = false;
+            earlier.value.detach();
+        }
+    }
+
+    private boolean isOfTransaction(Write write) {
+        return write.position >= firstOfTransaction;
     }
 
     /** Gives up all writes, where the store did not take them. */
@@ -182,9 +236,11 @@ abstract class Round extends State {
         if (writes.size() > size) {
             List<Write> undone = writes.subList(size, writes.size());
             giveBack(undone);
+            for (int i = undone.size() - 1; i >= 0; i--) {
+                Write write = undone.get(i);
+                latest.compute(write.key, (key, unused) -> write.previous);
+            }
             undone.clear();
-            latest.clear();
-            writes.forEach(write -> latest.put(write.key, write));
         }
     }
 
@@ -333,12 +389,19 @@ abstract class Round extends State {
             return 0;
         }
         String type = value.contentType();
-        return StoredForm.OVERHEAD + (type == null ? 0 : type.length()) + value.bytes().length;
+        return StoredForm.OVERHEAD + (type == null ? 0 : type.length()) + value.inlineLength();
     }
 
     private Write add(Write write) {
-        bytes += RECORD_OVERHEAD + write.key.stored().length + stored(write.value);
-        if (bytes - start > mostWritten) {
+        Write previous = latest.get(write.key);
+        write.previous = previous;
+        write.position = writes.size();
+        write.replaceable = updated != null && updated.equals(write.key);
+        long size = RECORD_OVERHEAD + write.key.stored().length + stored(write.value);
+        long shared = previous == null ? 0 : sharedBytes(previous, write);
+        bytes += size - shared;
+        written += countsValuesOnce() && previous != null && isOfTransaction(previous) ? size - shared : size;
+        if (written > mostWritten) {
             throw new ServiceException(
                     Reason.VALUE_TOO_LONG,
                     "together this would write more than " + mostWritten + " bytes; send less at a time");
@@ -346,9 +409,31 @@ abstract class Round extends State {
         write.time = now;
         take(write);
         hasChunks |= write.key.isPlain();
+        if (write.value != null && !write.replaceable) {
+            write.value.detach();
+        }
+        if (previous != null && previous.value != null) {
+            previous.value = previous.value.superseded();
+        }
         writes.add(write);
         latest.put(write.key, write);
         return write;
+    }
+
+    /** {@return the bytes of a write that were counted for the previous one, because both update the same buffer} */
+    private static long sharedBytes(Write previous, Write write) {
+        return previous.replaceable && write.replaceable ? Math.min(stored(previous.value), stored(write.value)) : 0;
+    }
+
+    /** Drops the values after a commit. Results keep their writes for the versions alone. */
+    void release() {
+        for (Write write : writes) {
+            if (write.value != null && !isReplaced(write)) {
+                write.value.detach();
+            }
+            write.value = null;
+            write.previous = null;
+        }
     }
 
     /** Memory that one round after the other uses. */

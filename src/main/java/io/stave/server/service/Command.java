@@ -8,7 +8,6 @@ import io.stave.server.service.Value.Type;
 import java.math.BigDecimal;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
-import java.util.Arrays;
 import java.util.List;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
@@ -80,6 +79,11 @@ public sealed interface Command
 
     /** Whether it is about what the key had before, so that no hand-off may take the place of what it puts. */
     default boolean isConditional() {
+        return false;
+    }
+
+    /** Whether it changes part of a value. Only Redis clients send these, and they never see versions. */
+    default boolean isPartialUpdate() {
         return false;
     }
 
@@ -295,7 +299,8 @@ public sealed interface Command
     }
 
     /**
-     * Changes when a key expires; the result has its value. An expiry that is past deletes the key.
+     * Changes when a key expires. An expiry that is past deletes the key. The result includes the value only for log
+     * entries written before feature version 8.
      *
      * @param expiry in milliseconds since 1970, {@link #in} some time, or {@link Value#NEVER}
      */
@@ -413,9 +418,12 @@ public sealed interface Command
             if (length > Value.CHUNK_LENGTH) {
                 return Result.of(Status.TOO_LONG);
             }
-            byte[] bytes = found == null ? suffix : Arrays.copyOf(found.bytes(), (int) length);
-            System.arraycopy(suffix, 0, bytes, bytes.length - suffix.length, suffix.length);
-            return Result.done(null, length, state.put(key, Command.changed(found, bytes, state)));
+            return overwrite(key, found, (int) length - suffix.length, suffix, (int) length, state);
+        }
+
+        @Override
+        public boolean isPartialUpdate() {
+            return true;
         }
 
         @Override
@@ -440,9 +448,12 @@ public sealed interface Command
             if (length > Value.CHUNK_LENGTH || offset > Value.CHUNK_LENGTH) {
                 return Result.of(Status.TOO_LONG);
             }
-            byte[] bytes = found == null ? new byte[(int) length] : Arrays.copyOf(found.bytes(), (int) length);
-            System.arraycopy(part, 0, bytes, (int) offset, part.length);
-            return Result.done(null, length, state.put(key, Command.changed(found, bytes, state)));
+            return overwrite(key, found, (int) offset, part, (int) length, state);
+        }
+
+        @Override
+        public boolean isPartialUpdate() {
+            return true;
         }
 
         @Override
@@ -476,7 +487,9 @@ public sealed interface Command
             if (move) {
                 state.delete(key);
             }
-            return Result.done(null, 0, state.put(to, found.withExpiry(found.expiry())));
+            Value copy = found.withExpiry(found.expiry());
+            copy.detach(); // Two keys that share one buffer would rebuild it at every turn.
+            return Result.done(null, 0, state.put(to, copy));
         }
 
         @Override
@@ -600,5 +613,10 @@ public sealed interface Command
 
     private static Value changed(@Nullable Value found, byte[] bytes, State state) {
         return found == null ? Value.of(bytes, null, state.now(), Value.NEVER, 0) : found.with(bytes, state.now());
+    }
+
+    private static Result overwrite(Key key, @Nullable Value found, int offset, byte[] part, int length, State state) {
+        Revision<StringEditor> next = Value.stringRevision(found).then(string -> string.write(offset, part, length));
+        return Result.done(null, length, state.put(key, Value.updated(found, Type.STRING, next, state.now())));
     }
 }

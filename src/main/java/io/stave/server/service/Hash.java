@@ -1,5 +1,6 @@
 package io.stave.server.service;
 
+import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
@@ -8,7 +9,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Fields with values, as the bytes of a {@link Value} of this type have them: in the order in which they were first
- * set. So the same changes give the same bytes on all replicas. Each makes a new hash, in one pass over the old one.
+ * set. So the same changes give the same bytes on all replicas. Immutable; {@link HashEditor} applies changes.
  *
  * <pre>
  * of each field: length of its name, name, length of its value, value
@@ -35,8 +36,15 @@ public final class Hash {
         }
     }
 
-    /** What a change has made of a hash, and how many fields came or went. */
-    record Change(Hash hash, int count) {}
+    /** Access to single fields. */
+    public interface Lookup {
+
+        /** {@return the value of a field, or null; not to be modified} */
+        byte @Nullable [] get(byte[] name);
+
+        /** {@return the number of fields} */
+        int size();
+    }
 
     private final byte[] bytes;
 
@@ -57,7 +65,16 @@ public final class Hash {
 
     /** One with these fields; of a name that comes twice the last value counts. */
     public static Hash of(List<Field> fields) {
-        return EMPTY.set(fields).hash;
+        HashEditor editor = new HashEditor(EMPTY);
+        editor.set(fields);
+        return new Hash(editor.toBytes());
+    }
+
+    /** Gives access to the fields of a hash value, or of none, without assembling pending updates. */
+    public static Lookup lookup(@Nullable Value value) {
+        return value == null || value.isAssembled()
+                ? new HashEditor(of(value))
+                : Value.hashRevision(value).buffer();
     }
 
     /**
@@ -103,81 +120,28 @@ public final class Hash {
         return size;
     }
 
-    /** {@return the value of a field, or null} */
-    public byte @Nullable [] get(byte[] name) {
-        return get(List.of(name))[0];
+    /** {@return a cursor on the field that starts at an offset} */
+    Cursor fieldAt(int offset) {
+        Cursor field = new Cursor();
+        field.end = offset;
+        boolean unused = field.next();
+        return field;
     }
 
-    /** {@return the values of some fields, in this order; null for those that there are not} */
-    public byte[] @Nullable [] get(List<byte[]> names) {
-        Names wanted = new Names(names);
-        byte[] @Nullable [] found = new byte[wanted.count()][];
-        for (Cursor fields = fields(); fields.next(); ) {
-            int place = wanted.find(fields);
-            if (place >= 0) {
-                found[place] = fields.value();
-                if (wanted.count() == 1) {
-                    break;
-                }
-            }
+    /** Writes a name or a value, preceded by its length. */
+    static void encode(byte[] text, ByteBuffer out) {
+        int left = text.length;
+        while (left >= MORE) {
+            out.put((byte) (left | MORE));
+            left >>>= BITS;
         }
-        byte[] @Nullable [] values = new byte[names.size()][];
-        for (int i = 0; i < values.length; i++) {
-            values[i] = found[wanted.find(names.get(i))];
-        }
-        return values;
+        out.put((byte) left).put(text);
     }
 
-    /** Sets fields; the count is that of the new ones. */
-    Change set(List<Field> fields) {
-        Names names = new Names(fields.stream().map(Field::name).toList());
-        byte[][] values = new byte[names.count()][];
-        long longest = bytes.length;
-        for (Field field : fields) {
-            values[names.find(field.name)] = field.value;
-            longest += field.bytes();
-        }
-        Output out = new Output(Math.toIntExact(longest));
-        boolean[] done = new boolean[values.length];
-        int copied = 0;
-        for (Cursor present = fields(); present.next(); ) {
-            int place = names.find(present);
-            if (place >= 0) {
-                out.copy(bytes, copied, present.valueAt);
-                out.write(values[place]);
-                copied = present.end;
-                done[place] = true;
-            }
-        }
-        out.copy(bytes, copied, bytes.length);
-        int added = 0;
-        for (Field field : fields) {
-            int place = names.find(field.name);
-            if (!done[place]) {
-                out.write(field.name);
-                out.write(values[place]);
-                done[place] = true;
-                added++;
-            }
-        }
-        return new Change(out.hash(), added);
-    }
-
-    /** Takes fields away; the count is that of those which were there. */
-    Change remove(List<byte[]> names) {
-        Names unwanted = new Names(names);
-        Output out = new Output(bytes.length);
-        int removed = 0;
-        int copied = 0;
-        for (Cursor present = fields(); present.next(); ) {
-            if (unwanted.find(present) >= 0) {
-                out.copy(bytes, copied, present.start);
-                copied = present.end;
-                removed++;
-            }
-        }
-        out.copy(bytes, copied, bytes.length);
-        return new Change(out.hash(), removed);
+    /** {@return the number of bytes that {@link #encode} writes} */
+    static int encodedLength(byte[] text) {
+        int bits = Integer.SIZE - Integer.numberOfLeadingZeros(text.length | 1);
+        return (bits + BITS - 1) / BITS + text.length;
     }
 
     /** {@return a walk over all fields, which stands before the first one} */
@@ -190,10 +154,6 @@ public final class Hash {
         private int start;
         private int nameStart;
         private int nameLength;
-
-        /** Where the length of the value begins. */
-        private int valueAt;
-
         private int valueLength;
         private int end;
 
@@ -208,7 +168,6 @@ public final class Hash {
             nameLength = length();
             nameStart = end;
             end += nameLength;
-            valueAt = end;
             valueLength = length();
             end += valueLength;
             return true;
@@ -241,84 +200,20 @@ public final class Hash {
             return valueLength;
         }
 
-        private int compareName(byte[] name) {
-            return Arrays.compareUnsigned(bytes, nameStart, nameStart + nameLength, name, 0, name.length);
-        }
-    }
-
-    /** Different names in the order of their bytes, so that many are found fast, whatever they are. */
-    private static final class Names {
-        private final byte[][] sorted;
-        private final int count;
-
-        Names(List<byte[]> names) {
-            sorted = names.toArray(byte[][]::new);
-            Arrays.sort(sorted, Arrays::compareUnsigned);
-            int different = 0;
-            for (byte[] name : sorted) {
-                if (different == 0 || !Arrays.equals(name, sorted[different - 1])) {
-                    sorted[different++] = name;
-                }
-            }
-            count = different;
+        int start() {
+            return start;
         }
 
-        int count() {
-            return count;
+        int nameEnd() {
+            return nameStart + nameLength;
         }
 
-        int find(byte[] name) {
-            return Arrays.binarySearch(sorted, 0, count, name, Arrays::compareUnsigned);
+        int end() {
+            return end;
         }
 
-        /** {@return the place of the name that a field has; negative if it is none of these} */
-        int find(Cursor field) {
-            int low = 0;
-            int high = count - 1;
-            while (low <= high) {
-                int middle = (low + high) >>> 1;
-                int order = field.compareName(sorted[middle]);
-                if (order == 0) {
-                    return middle;
-                }
-                if (order < 0) {
-                    high = middle - 1;
-                } else {
-                    low = middle + 1;
-                }
-            }
-            return -1;
-        }
-    }
-
-    /** Bytes of a new hash. */
-    private static final class Output {
-        private final byte[] target;
-        private int length;
-
-        /** For so many bytes at most. */
-        Output(int most) {
-            target = new byte[most];
-        }
-
-        void copy(byte[] from, int start, int end) {
-            System.arraycopy(from, start, target, length, end - start);
-            length += end - start;
-        }
-
-        /** Writes a name or a value, with its length before it. */
-        void write(byte[] text) {
-            int left = text.length;
-            while (left >= MORE) {
-                target[length++] = (byte) (left | MORE);
-                left >>>= BITS;
-            }
-            target[length++] = (byte) left;
-            copy(text, 0, text.length);
-        }
-
-        Hash hash() {
-            return new Hash(length == target.length ? target : Arrays.copyOf(target, length));
+        boolean hasName(byte[] name) {
+            return nameLength == name.length && Arrays.equals(bytes, nameStart, nameEnd(), name, 0, nameLength);
         }
     }
 }

@@ -1,9 +1,9 @@
 package io.stave.server.service;
 
-import io.stave.server.service.Hash.Change;
 import io.stave.server.service.Hash.Field;
 import io.stave.server.service.Result.Status;
 import io.stave.server.service.ServiceException.Reason;
+import io.stave.server.service.State.Write;
 import io.stave.server.service.Value.Type;
 import java.math.BigDecimal;
 import java.nio.charset.StandardCharsets;
@@ -16,15 +16,18 @@ import org.jspecify.annotations.Nullable;
  */
 public sealed interface HashCommand extends Command {
 
-    /** What is done with the hash of a key, if the key has one or nothing. */
-    Result apply(Hash hash, @Nullable Value found, State state);
+    /** Applies the command to a key that holds a hash, or nothing. */
+    Result apply(@Nullable Value found, State state);
 
     @Override
     default Result apply(State state) {
         Value found = state.get(key());
-        return found != null && found.type() != Type.HASH
-                ? Result.of(Status.WRONG_TYPE)
-                : apply(Hash.of(found), found, state);
+        return found != null && found.type() != Type.HASH ? Result.of(Status.WRONG_TYPE) : apply(found, state);
+    }
+
+    @Override
+    default boolean isPartialUpdate() {
+        return true;
     }
 
     @Override
@@ -39,16 +42,15 @@ public sealed interface HashCommand extends Command {
                 "there are hashes when all nodes of the cluster have a release that knows them; nothing was done");
     }
 
-    /** Gives a key the hash that it is to have from now on; the result has a number, and maybe a value. */
-    private static Result put(
-            Key key, Hash hash, @Nullable Value found, State state, @Nullable Value answer, long number) {
-        if (hash.isTooLong()) {
-            return Result.of(Status.TOO_LONG);
-        }
-        Value next = found == null
-                ? Value.of(Type.HASH, hash.bytes(), null, state.now(), Value.NEVER, 0)
-                : found.with(hash.bytes(), state.now());
-        return Result.done(answer, number, state.put(key, next));
+    private static Write put(Key key, @Nullable Value found, Revision<HashEditor> next, State state) {
+        return state.put(key, Value.updated(found, Type.HASH, next, state.now()));
+    }
+
+    /** Sets one field; returns null if the hash would become too long. */
+    private static @Nullable Write set(
+            Key key, @Nullable Value found, Revision<HashEditor> hash, Field field, State state) {
+        List<Field> fields = List.of(field);
+        return hash.buffer().fits(fields) ? put(key, found, hash.then(editor -> editor.set(fields)), state) : null;
     }
 
     /**
@@ -59,12 +61,17 @@ public sealed interface HashCommand extends Command {
      */
     record SetFields(Key key, boolean onlyNew, List<Field> fields) implements HashCommand {
         @Override
-        public Result apply(Hash hash, @Nullable Value found, State state) {
-            if (onlyNew && hash.get(fields.get(0).name()) != null) {
+        public Result apply(@Nullable Value found, State state) {
+            Revision<HashEditor> hash = Value.hashRevision(found);
+            if (onlyNew && hash.buffer().lengthOf(fields.get(0).name()) > 0) {
                 return Result.of(Status.NOT_DONE);
             }
-            Change change = hash.set(fields);
-            return put(key, change.hash(), found, state, null, change.count());
+            if (!hash.buffer().fits(fields)) {
+                return Result.of(Status.TOO_LONG);
+            }
+            int before = hash.buffer().sizeChange();
+            Revision<HashEditor> next = hash.then(editor -> editor.set(fields));
+            return Result.done(null, next.buffer().sizeChange() - before, put(key, found, next, state));
         }
 
         @Override
@@ -84,14 +91,16 @@ public sealed interface HashCommand extends Command {
      */
     record DeleteFields(Key key, List<byte[]> names) implements HashCommand {
         @Override
-        public Result apply(Hash hash, @Nullable Value found, State state) {
-            Change change = hash.remove(names);
-            if (change.count() == 0) {
+        public Result apply(@Nullable Value found, State state) {
+            Revision<HashEditor> hash = Value.hashRevision(found);
+            HashEditor present = hash.buffer();
+            if (names.stream().allMatch(name -> present.lengthOf(name) == 0)) {
                 return Result.of(Status.NOT_DONE);
             }
-            return change.hash().isEmpty()
-                    ? Result.done(null, change.count(), state.delete(key))
-                    : put(key, change.hash(), found, state, null, change.count());
+            int before = present.sizeChange();
+            Revision<HashEditor> next = hash.then(editor -> editor.remove(names));
+            int removed = before - next.buffer().sizeChange();
+            return Result.done(null, removed, next.length() == 0 ? state.delete(key) : put(key, found, next, state));
         }
 
         @Override
@@ -104,8 +113,9 @@ public sealed interface HashCommand extends Command {
     /** Adds to the whole number that a field has, 0 if there is none, as {@link Command.Add} does. */
     record AddToField(Key key, byte[] name, long by) implements HashCommand {
         @Override
-        public Result apply(Hash hash, @Nullable Value found, State state) {
-            byte[] text = hash.get(name);
+        public Result apply(@Nullable Value found, State state) {
+            Revision<HashEditor> hash = Value.hashRevision(found);
+            byte[] text = hash.buffer().get(name);
             Long number = text == null ? (Long) 0L : Numbers.parseLong(text);
             if (number == null) {
                 return Result.of(Status.NOT_A_NUMBER);
@@ -115,7 +125,8 @@ public sealed interface HashCommand extends Command {
                 return Result.of(Status.OVERFLOW);
             }
             byte[] digits = Long.toString(sum).getBytes(StandardCharsets.US_ASCII);
-            return put(key, hash.set(List.of(new Field(name, digits))).hash(), found, state, null, sum);
+            Write write = set(key, found, hash, new Field(name, digits), state);
+            return write == null ? Result.of(Status.TOO_LONG) : Result.done(null, sum, write);
         }
 
         @Override
@@ -127,15 +138,17 @@ public sealed interface HashCommand extends Command {
     /** Likewise to a decimal number; {@link Result#value()} is the sum as it is stored. */
     record AddDecimalToField(Key key, byte[] name, BigDecimal by) implements HashCommand {
         @Override
-        public Result apply(Hash hash, @Nullable Value found, State state) {
-            byte[] text = hash.get(name);
+        public Result apply(@Nullable Value found, State state) {
+            Revision<HashEditor> hash = Value.hashRevision(found);
+            byte[] text = hash.buffer().get(name);
             BigDecimal number = text == null ? BigDecimal.ZERO : Numbers.parseDecimal(text);
             if (number == null) {
                 return Result.of(Status.NOT_A_NUMBER);
             }
             byte[] sum = Numbers.format(number.add(by));
             Value answer = Value.of(sum, null, state.now(), Value.NEVER, 0);
-            return put(key, hash.set(List.of(new Field(name, sum))).hash(), found, state, answer, 0);
+            Write write = set(key, found, hash, new Field(name, sum), state);
+            return write == null ? Result.of(Status.TOO_LONG) : Result.done(answer, 0, write);
         }
 
         @Override

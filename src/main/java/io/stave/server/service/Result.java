@@ -90,6 +90,11 @@ public final class Result {
                 write);
     }
 
+    /** {@return this result without its value} */
+    public Result withoutValue() {
+        return new Result(status, null, number, write);
+    }
+
     /** What it wrote, if anything. */
     public @Nullable Write write() {
         return write;

@@ -21,6 +21,12 @@ public abstract class State {
          */
         public boolean replaceable;
 
+        /** The previous write of the same key in the batch, if any; a rollback makes it the latest again. */
+        public @Nullable Write previous;
+
+        /** Its index among the writes of the batch. */
+        public int position;
+
         /** When it was made, by the clock by which keys expire. */
         public long time;
 
@@ -36,6 +42,11 @@ public abstract class State {
             if (value != null) {
                 value.numbered(given);
             }
+        }
+
+        /** Takes the version of the write that replaced this one. */
+        public void replacedBy(Write newest) {
+            version = newest.version();
         }
 
         public long version() {

@@ -1,11 +1,15 @@
 package io.stave.server.service;
 
 import java.nio.ByteBuffer;
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
  * A value and what is known of it. A long one does not hold its bytes but says where they are:
  * {@link KeyValueService#open} reads them.
+ *
+ * <p>A value that results from a partial update holds a {@link Revision} and assembles its bytes on demand. It must be
+ * assembled before another thread sees it.
  */
 public final class Value {
 
@@ -37,7 +41,11 @@ public final class Value {
     private static final byte[] ELSEWHERE = {};
 
     private final Type type;
-    private final byte[] bytes;
+
+    /** Null until {@link #revision} is assembled. */
+    private byte @Nullable [] bytes;
+
+    private @Nullable Revision<?> revision;
     private final @Nullable Chunks chunks;
     private final @Nullable String contentType;
     private final long written;
@@ -48,7 +56,7 @@ public final class Value {
 
     private Value(
             Type type,
-            byte[] bytes,
+            byte @Nullable [] bytes,
             @Nullable Chunks chunks,
             @Nullable String contentType,
             long written,
@@ -84,7 +92,7 @@ public final class Value {
 
     /** The number that a record of the service has in 8 bytes; 0 if there is no record. */
     public static long number(@Nullable Value record) {
-        return record == null ? 0 : ByteBuffer.wrap(record.bytes).getLong();
+        return record == null ? 0 : ByteBuffer.wrap(record.bytes()).getLong();
     }
 
     /** This value, written again with other bytes. */
@@ -92,18 +100,79 @@ public final class Value {
         return of(type, changed, contentType, now, expiry, 0);
     }
 
+    /** {@return the revision that a partial update of a string starts from} */
+    @SuppressWarnings("unchecked") // The type determines the kind of buffer.
+    static Revision<StringEditor> stringRevision(@Nullable Value string) {
+        if (string != null && string.revision != null) {
+            return (Revision<StringEditor>) string.revision;
+        }
+        byte[] original = string == null ? new byte[0] : string.bytes();
+        return Revision.of(() -> new StringEditor(original));
+    }
+
+    /** {@return the revision that an update of a hash starts from} */
+    @SuppressWarnings("unchecked") // The type determines the kind of buffer.
+    static Revision<HashEditor> hashRevision(@Nullable Value hash) {
+        if (hash != null && hash.revision != null) {
+            return (Revision<HashEditor>) hash.revision;
+        }
+        Hash original = Hash.of(hash);
+        return Revision.of(() -> new HashEditor(original));
+    }
+
+    /** {@return the result of a partial update, with the content type and expiry of the previous value, if any} */
+    static Value updated(@Nullable Value previous, Type type, Revision<?> contents, long now) {
+        Value value = previous == null
+                ? new Value(type, null, null, null, now, NEVER, 0)
+                : new Value(type, null, null, previous.contentType, now, previous.expiry, 0);
+        value.revision = contents;
+        if (contents.isMuchShorterThanOriginal()) {
+            value.detach(); // Limits count the new length, so the longer original must not stay reachable.
+        }
+        return value;
+    }
+
     /** This value, written again to expire at another time. */
     Value withExpiry(long changed) {
-        Value value = new Value(type, bytes, chunks, contentType, written, changed, 0);
+        return copy(written, changed, 0);
+    }
+
+    private Value copy(long newWritten, long newExpiry, long newVersion) {
+        Value value = new Value(type, bytes, chunks, contentType, newWritten, newExpiry, newVersion);
+        value.revision = revision;
         value.conditional = conditional;
         return value;
+    }
+
+    boolean isAssembled() {
+        return bytes != null;
+    }
+
+    /** Assembles the bytes and drops the revision, with the buffers and edits that it keeps reachable. */
+    public void detach() {
+        bytes = bytes();
+        revision = null;
+    }
+
+    /**
+     * {@return a value to keep for rollback once a later write has replaced this one} It holds no assembled bytes. This
+     * instance, to which results may refer, is {@linkplain #detach detached} instead.
+     */
+    public Value superseded() {
+        if (revision == null || bytes == null) {
+            return this;
+        }
+        Value light = copy(written, expiry, version);
+        light.bytes = null;
+        detach();
+        return light;
     }
 
     /** This value as one that is too long to be held: its bytes have to be asked for. */
     public Value withoutBytes() {
         return chunks != null
                 ? this
-                : new Value(type, ELSEWHERE, new Chunks(0, bytes.length), contentType, written, expiry, version);
+                : new Value(type, ELSEWHERE, new Chunks(0, length()), contentType, written, expiry, version);
     }
 
     /** This value with its times by another clock, which is ahead by so many milliseconds. */
@@ -111,9 +180,7 @@ public final class Value {
         if (millis == 0) {
             return this;
         }
-        Value value = new Value(
-                type, bytes, chunks, contentType, written + millis, expiry == NEVER ? NEVER : expiry + millis, version);
-        value.conditional = conditional;
+        Value value = copy(written + millis, expiry == NEVER ? NEVER : expiry + millis, version);
         value.holder = holder;
         return value;
     }
@@ -129,6 +196,9 @@ public final class Value {
 
     /** {@return the bytes; the same array each time, not to be changed} */
     public byte[] bytes() {
+        if (bytes == null) {
+            bytes = Objects.requireNonNull(revision).buffer().toBytes();
+        }
         return bytes;
     }
 
@@ -138,7 +208,12 @@ public final class Value {
 
     /** {@return the length in bytes, also of a long value} */
     public long length() {
-        return chunks == null ? bytes.length : chunks.length();
+        return chunks == null ? inlineLength() : chunks.length();
+    }
+
+    /** {@return the length of {@link #bytes()}, without assembling them} */
+    public int inlineLength() {
+        return bytes != null ? bytes.length : Objects.requireNonNull(revision).length();
     }
 
     /** {@return what the value was put as, for example {@code image/png}; null if nobody said} */

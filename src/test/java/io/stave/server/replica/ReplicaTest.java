@@ -30,6 +30,9 @@ import io.stave.server.service.Command.RaiseVersions;
 import io.stave.server.service.Command.SetExpiry;
 import io.stave.server.service.Command.SetRange;
 import io.stave.server.service.Condition;
+import io.stave.server.service.Hash.Field;
+import io.stave.server.service.HashCommand.DeleteFields;
+import io.stave.server.service.HashCommand.SetFields;
 import io.stave.server.service.Key;
 import io.stave.server.service.KeyValueService.Consistency;
 import io.stave.server.service.Namespace;
@@ -131,7 +134,7 @@ class ReplicaTest {
                         default -> Condition.NONE;
                     };
             commands.add(
-                    switch (random.nextInt(9)) {
+                    switch (random.nextInt(12)) {
                         case 0 -> new Delete(key, condition, random.nextBoolean());
                         case 1 -> new Add(key, random.nextInt(10));
                         case 2 -> new Append(key, value);
@@ -139,6 +142,8 @@ class ReplicaTest {
                         case 4 -> new Copy(key, key(random.nextInt(5)), random.nextBoolean(), random.nextBoolean());
                         case 5 -> new SetExpiry(key, expiry, SetExpiry.When.ALWAYS);
                         case 6 -> new Get(key);
+                        case 7, 8 -> new SetFields(key, false, List.of(new Field(new byte[random.nextInt(3)], value)));
+                        case 9 -> new DeleteFields(key, List.of(new byte[random.nextInt(3)]));
                         default -> new Put(key, value, null, expiry, condition, random.nextBoolean());
                     });
         }
@@ -159,6 +164,9 @@ class ReplicaTest {
         for (long index = 1; index <= 3_000; index++) {
             // The clock of a new leader may be behind.
             byte[] entry = entry(index + random.nextInt(20) - 10, random(random));
+            if (random.nextBoolean()) {
+                TransactionForm.stamp(entry, index, TransactionForm.COUNTS_VALUES_ONCE);
+            }
             Attempt<Outcome> answer = one.apply(index, ByteBuffer.wrap(entry));
             one.commit();
             assertArrayEquals(

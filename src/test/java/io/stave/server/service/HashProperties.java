@@ -3,8 +3,9 @@ package io.stave.server.service;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.stave.server.service.Hash.Change;
 import io.stave.server.service.Hash.Field;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
@@ -38,54 +39,84 @@ class HashProperties {
         return map;
     }
 
+    private static Hash assemble(Revision<HashEditor> revision) {
+        return Hash.of(Value.updated(null, Value.Type.HASH, revision, 0));
+    }
+
     @Property
-    void aHashDoesAsAMapDoes(@ForAll long seed) {
+    void revisionsBehaveLikeAnOrderedMapAcrossRollbacks(@ForAll long seed) {
         Random random = new Random(seed);
         Map<String, String> model = new LinkedHashMap<>();
-        Hash hash = Hash.of((Value) null);
-        for (int step = 0; step < 100; step++) {
-            int before = model.size();
-            List<String> names = new ArrayList<>();
-            for (int count = 1 + random.nextInt(3); count > 0; count--) {
-                names.add(name(random));
-            }
-            Change change;
-            if (random.nextInt(3) > 0) {
-                List<Field> fields = new ArrayList<>();
-                for (String name : names) {
-                    String value = "v".repeat(random.nextInt(4) * random.nextInt(100)) + step;
-                    fields.add(new Field(bytes(name), bytes(value)));
-                    model.put(name, value);
+        Revision<HashEditor> hash = Value.hashRevision(null);
+        Map<String, String> savedModel = new LinkedHashMap<>();
+        Revision<HashEditor> saved = hash;
+        for (int step = 0; step < 500; step++) {
+            hash = change(hash, model, random);
+            switch (random.nextInt(20)) {
+                case 0 -> {
+                    saved = hash;
+                    savedModel = new LinkedHashMap<>(model);
                 }
-                change = hash.set(fields);
-            } else {
-                names.forEach(model::remove);
-                change = hash.remove(names.stream().map(HashProperties::bytes).toList());
+                case 1 -> {
+                    hash = saved;
+                    model = new LinkedHashMap<>(savedModel);
+                }
+                case 2, 3 -> {
+                    Hash stored = assemble(hash);
+                    hash = Revision.of(() -> new HashEditor(stored));
+                }
+                default -> {}
             }
-            hash = change.hash();
-            assertEquals(Math.abs(model.size() - before), change.count());
-            assertEquals(List.copyOf(model.entrySet()), List.copyOf(map(hash).entrySet()), "the order is the same too");
-            assertEquals(model.size(), hash.size());
-            assertEquals(model.isEmpty(), hash.isEmpty());
-            byte[][] found = hash.get(names.stream().map(HashProperties::bytes).toList());
-            for (int i = 0; i < found.length; i++) {
-                String expected = model.get(names.get(i));
-                assertArrayEquals(expected == null ? null : bytes(expected), found[i]);
-            }
+            Hash assembled = assemble(hash);
+            assertEquals(
+                    List.copyOf(model.entrySet()), List.copyOf(map(assembled).entrySet()));
+            assertEquals(assembled.bytes().length, hash.length());
+            assertEquals(model.size(), hash.buffer().size());
+            String name = name(random);
+            assertArrayEquals(
+                    model.containsKey(name) ? bytes(model.get(name)) : null,
+                    hash.buffer().get(bytes(name)));
         }
     }
 
-    /** Somebody may choose names that make a search slow: the thread that writes must go on. */
+    private static Revision<HashEditor> change(Revision<HashEditor> hash, Map<String, String> model, Random random) {
+        List<String> names = new ArrayList<>();
+        for (int count = 1 + random.nextInt(3); count > 0; count--) {
+            names.add(name(random));
+        }
+        if (random.nextInt(3) == 0) {
+            names.forEach(model::remove);
+            return hash.then(editor ->
+                    editor.remove(names.stream().map(HashProperties::bytes).toList()));
+        }
+        List<Field> fields = new ArrayList<>();
+        for (String name : names) {
+            String value = "v".repeat(random.nextInt(4) * random.nextInt(100));
+            fields.add(new Field(bytes(name), bytes(value)));
+            model.put(name, value);
+        }
+        return hash.then(editor -> editor.set(fields));
+    }
+
     @Test
-    void veryManyFieldsAreSetInOnePass() {
+    void lengthLimitIsExactAndCountsARepeatedNameOnce() {
+        HashEditor hash = new HashEditor(Hash.of(List.of(new Field(bytes("a"), new byte[100]))));
+        Field largest = new Field(bytes("a"), new byte[Value.CHUNK_LENGTH - 5]);
+        Field tooLarge = new Field(bytes("a"), new byte[Value.CHUNK_LENGTH - 4]);
+        assertTrue(hash.fits(List.of(tooLarge, largest)));
+        assertFalse(hash.fits(List.of(largest, tooLarge)));
+    }
+
+    @Test
+    void manyFieldsAreSetAndRemovedWithoutAScanForEach() {
         List<Field> fields = new ArrayList<>();
         for (int i = 0; i < 100_000; i++) {
             fields.add(new Field(bytes(Integer.toString(i, 36)), new byte[0]));
         }
-        Hash hash = Hash.of(fields);
+        HashEditor hash = new HashEditor(Hash.of(fields));
+        hash.set(fields);
         assertEquals(100_000, hash.size());
-        assertEquals(0, hash.set(fields).count());
-        assertEquals(
-                100_000, hash.remove(fields.stream().map(Field::name).toList()).count());
+        hash.remove(fields.stream().map(Field::name).toList());
+        assertEquals(0, hash.toBytes().length);
     }
 }

@@ -289,7 +289,7 @@ public abstract class ServiceContract {
         }
         changes.forEach(change -> assertTrue(change.join().result().done()));
         assertEquals(251, Hash.of(value(key)).size());
-        assertArrayEquals(bytes("250"), Hash.of(value(key)).get(bytes("sum")));
+        assertArrayEquals(bytes("250"), Hash.lookup(value(key)).get(bytes("sum")));
     }
 
     @Test

@@ -61,7 +61,8 @@ final class Appender {
         Transaction timed = transaction.at(times);
         boolean hasExpiry = timed != transaction;
         byte[] entry = hasExpiry ? TransactionForm.encode(timed) : encoded;
-        TransactionForm.stamp(entry, stamp.ofEntry(), context.node().handOffs().notes());
+        int counting = context.node().forms().has(Forms.REDIS_TRANSACTIONS) ? TransactionForm.COUNTS_VALUES_ONCE : 0;
+        TransactionForm.stamp(entry, stamp.ofEntry(), context.node().handOffs().notes() | counting);
 
         CompletableFuture<Attempt<Outcome>> applied = propose(entry, transaction);
         if (hasExpiry) {

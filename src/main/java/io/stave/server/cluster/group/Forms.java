@@ -27,8 +27,11 @@ public final class Forms {
     /** Hand-offs that say which version their node knew, and whether their time is sure. */
     public static final int KNOWN_VERSIONS = 7;
 
+    /** Log entries that count a repeatedly updated value once, and transactions that contain scripts. */
+    public static final int REDIS_TRANSACTIONS = 8;
+
     /** What this release knows. For the next new form, add a number above, and ask {@link #has} before it is used. */
-    public static final int LATEST = KNOWN_VERSIONS;
+    public static final int LATEST = REDIS_TRANSACTIONS;
 
     /**
      * What the first release knows. Its leaders write down what all others say in the field {@link #FIRST_FIELD}, and

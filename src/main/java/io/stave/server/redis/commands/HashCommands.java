@@ -71,34 +71,32 @@ final class HashCommands {
         verbs.add("HINCRBYFLOAT", 4, Group.WRITE, Keys.ONE, HashCommands::addDecimal);
         verbs.add("HGET", 3, Group.READ, Keys.ONE, (client, words) -> {
             byte[] name = words.bytes(2);
-            read(client, words, (hash, out) -> write(hash.get(name), out));
+            lookUp(client, words, (hash, out) -> write(hash.get(name), out));
         });
         verbs.add("HMGET", -3, Group.READ, Keys.ONE, (client, words) -> {
             List<byte[]> names = names(words);
-            read(client, words, (hash, out) -> {
+            lookUp(client, words, (hash, out) -> {
                 out.array(names.size());
-                for (byte[] value : hash.get(names)) {
-                    write(value, out);
-                }
+                names.forEach(name -> write(hash.get(name), out));
             });
         });
         verbs.add("HSTRLEN", 3, Group.READ, Keys.ONE, (client, words) -> {
             byte[] name = words.bytes(2);
-            read(client, words, (hash, out) -> {
+            lookUp(client, words, (hash, out) -> {
                 byte[] value = hash.get(name);
                 out.number(value == null ? 0 : value.length);
             });
         });
         verbs.add("HEXISTS", 3, Group.READ, Keys.ONE, (client, words) -> {
             byte[] name = words.bytes(2);
-            read(client, words, (hash, out) -> out.number(hash.get(name) == null ? 0 : 1));
+            lookUp(client, words, (hash, out) -> out.number(hash.get(name) == null ? 0 : 1));
         });
         verbs.add(
                 "HLEN",
                 2,
                 Group.READ,
                 Keys.ONE,
-                (client, words) -> read(client, words, (hash, out) -> out.number(hash.size())));
+                (client, words) -> lookUp(client, words, (hash, out) -> out.number(hash.size())));
         verbs.add(
                 "HGETALL",
                 2,
@@ -137,16 +135,20 @@ final class HashCommands {
         verbs.add("HSCAN", -3, Group.READ, Keys.ONE, HashCommands::scan);
     }
 
-    /** {@return the hash that a value is, one without fields if there is no value} */
-    private static Hash hash(@Nullable Value value) {
+    private static @Nullable Value checkType(@Nullable Value value) {
         if (value != null && value.type() != Value.Type.HASH) {
             throw new ReplyException(ReplyException.WRONG_TYPE);
         }
-        return Hash.of(value);
+        return value;
     }
 
     private static void read(Client client, Words words, Reply<Hash> answer) {
-        client.read(client.key(words, 1), (value, out) -> answer.write(hash(value), out));
+        client.read(client.key(words, 1), (value, out) -> answer.write(Hash.of(checkType(value)), out));
+    }
+
+    /** Reads single fields, which is cheap even between the updates of a script. */
+    private static void lookUp(Client client, Words words, Reply<Hash.Lookup> answer) {
+        client.read(client.key(words, 1), (value, out) -> answer.write(Hash.lookup(checkType(value)), out));
     }
 
     private static void write(byte @Nullable [] value, Output out) {

@@ -206,7 +206,8 @@ final class StringCommands {
         } else {
             throw new ReplyException(ReplyException.SYNTAX);
         }
-        client.change(new SetExpiry(key, expiry, SetExpiry.When.IS_STRING), FIRST_VALUE);
+        client.changeTogether(
+                List.of(new Command.Get(key), new SetExpiry(key, expiry, SetExpiry.When.IS_STRING)), FIRST_VALUE);
     }
 
     private static void getMany(Client client, Words words) {

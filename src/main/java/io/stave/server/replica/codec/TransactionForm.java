@@ -51,7 +51,8 @@ import java.util.List;
  * <pre>
  * form = 1 (1)
  * time: milliseconds since 1970, set by the leader (8)
- * flags (1): 1 all or nothing, 2 idempotency; set by the leader: 4 notes conditions, 8 notes times
+ * flags (1): 1 all or nothing, 2 idempotency; set by the leader: 4 notes conditions, 8 notes times,
+ *   16 counts values once
  * if idempotency: namespace, key, digest (32)
  * requirements: count (4), then of each: key, condition (8)
  * commands: count (4), then of each: kind (1), key, and its other fields in their order
@@ -69,8 +70,16 @@ public final class TransactionForm {
     public static final int NOTES_TIMES = 8;
 
     /**
-     * A transaction, the time at which the leader has appended it to the log, and what it wants to have noted:
-     * {@link #NOTES_CONDITIONS}, {@link #NOTES_TIMES}.
+     * Has a value that the transaction updates repeatedly count once towards its limits, and omits the value from the
+     * result of an expiry change. Entries without this flag are accepted and refused exactly as in release 0.3.0.
+     */
+    public static final int COUNTS_VALUES_ONCE = 16;
+
+    private static final int LEADER_FLAGS = NOTES_CONDITIONS | NOTES_TIMES | COUNTS_VALUES_ONCE;
+
+    /**
+     * A transaction, the time at which the leader appended it to the log, and the flags that the leader set:
+     * {@link #NOTES_CONDITIONS}, {@link #NOTES_TIMES}, {@link #COUNTS_VALUES_ONCE}.
      */
     public record Stamped(long time, int notes, Transaction transaction) {}
 
@@ -150,7 +159,7 @@ public final class TransactionForm {
         stamp(encoded, time, 0);
     }
 
-    /** Likewise, and what is to be noted: {@link #NOTES_CONDITIONS}, {@link #NOTES_TIMES}, both or 0. */
+    /** Sets the time and the leader's flags of an encoded transaction; see {@link Stamped}. */
     public static void stamp(byte[] encoded, long time, int notes) {
         ByteBuffer.wrap(encoded).putLong(TIME_OFFSET, time);
         encoded[FLAGS_OFFSET] = (byte) (encoded[FLAGS_OFFSET] & (ALL_OR_NOTHING | IDEMPOTENCY) | notes);
@@ -326,7 +335,7 @@ public final class TransactionForm {
             }
             long time = in.getLong();
             int flags = in.get();
-            if ((flags & ~(ALL_OR_NOTHING | IDEMPOTENCY | NOTES_CONDITIONS | NOTES_TIMES)) != 0) {
+            if ((flags & ~(ALL_OR_NOTHING | IDEMPOTENCY | LEADER_FLAGS)) != 0) {
                 throw new IllegalArgumentException("it has flags " + flags);
             }
             Idempotency idempotency = (flags & IDEMPOTENCY) == 0
@@ -345,7 +354,7 @@ public final class TransactionForm {
             }
             return new Stamped(
                     time,
-                    flags & (NOTES_CONDITIONS | NOTES_TIMES),
+                    flags & LEADER_FLAGS,
                     new Transaction(commands, requirements, (flags & ALL_OR_NOTHING) != 0, idempotency));
         } catch (BufferUnderflowException | IndexOutOfBoundsException | IllegalArgumentException e) {
             throw new ServiceException(

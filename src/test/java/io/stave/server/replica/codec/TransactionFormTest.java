@@ -28,7 +28,7 @@ class TransactionFormTest {
         }
         refused(Arrays.copyOf(known, known.length + 1));
         refused(hex("02" + HexFormat.of().formatHex(known).substring(2)));
-        refused(hex(HEAD.replace("ab 00", "ab 10") + "01 0002 006b"));
+        refused(hex(HEAD.replace("ab 00", "ab 20") + "01 0002 006b"));
         refused(hex(HEAD + "0d 0002 006b"));
         refused(hex(HEAD + "08 0002 006b 7fffffff 61"));
     }
