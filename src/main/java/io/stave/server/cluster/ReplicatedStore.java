@@ -16,6 +16,7 @@ import io.stave.server.cluster.control.Admission;
 import io.stave.server.cluster.control.Controller;
 import io.stave.server.cluster.control.Placement;
 import io.stave.server.cluster.control.Recovery;
+import io.stave.server.cluster.group.Forms;
 import io.stave.server.cluster.group.Member;
 import io.stave.server.cluster.group.NodeContext;
 import io.stave.server.cluster.handoff.HandOffs;
@@ -70,6 +71,7 @@ import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
+import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -276,6 +278,26 @@ public final class ReplicatedStore implements KeyValueService {
     @Override
     public CompletableFuture<List<byte[]>> call(List<Procedure.Call> calls) {
         return router.call(calls);
+    }
+
+    @Override
+    public boolean runsScriptsInTransactions() {
+        return node.forms().has(Forms.REDIS_TRANSACTIONS);
+    }
+
+    @Override
+    public void locate(Key key, Value value) {
+        router.locate(key, value);
+    }
+
+    @Override
+    public CompletableFuture<List<byte[]>> survey(byte[] query) {
+        return shards.messenger().survey(query);
+    }
+
+    @Override
+    public void answerSurveys(UnaryOperator<byte[]> responder) {
+        shards.messenger().answerSurveys(responder);
     }
 
     @Override

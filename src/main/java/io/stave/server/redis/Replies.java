@@ -323,6 +323,11 @@ public final class Replies {
         }
 
         @Override
+        public boolean isClusterClient() {
+            return connection.client().about().isClusterClient();
+        }
+
+        @Override
         public void ring() {
             frontEnd.arrived(new Messages());
         }

@@ -40,7 +40,7 @@ public final class Verb {
         WRITE,
         /** Reads a whole namespace. */
         READ_ALL,
-        /** Runs a script. */
+        /** Runs a script; allowed in a transaction, but not in a script. */
         SCRIPT,
         /** Sends a message to whoever listens; may stand in a transaction. */
         PUBLISH,
@@ -119,7 +119,7 @@ public final class Verb {
     /** Whether it may stand in a transaction. */
     public boolean mayBeQueued() {
         return switch (group) {
-            case READ, WRITE, PUBLISH, SUBSCRIBE, CONNECTION -> true;
+            case READ, WRITE, SCRIPT, PUBLISH, SUBSCRIBE, CONNECTION -> true;
             default -> false;
         };
     }

@@ -118,8 +118,7 @@ final class Listing {
             List<Command> deletes = new ArrayList<>();
             page.items().forEach(item -> deletes.add(new Command.Delete(Key.of(namespace, item.key()))));
             if (!deletes.isEmpty()) {
-                Outcome outcome = log.append(new Transaction(deletes, List.of(), false, null))
-                        .join();
+                Outcome outcome = log.append(Transaction.clearing(deletes)).join();
                 cleared += outcome.results().stream().filter(Result::done).count();
             }
             after = page.next();

@@ -12,6 +12,7 @@ import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
+import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -92,6 +93,30 @@ public interface KeyValueService extends AutoCloseable {
     default CompletableFuture<List<byte[]>> call(List<Procedure.Call> calls) {
         return CompletableFuture.failedFuture(new UnsupportedOperationException());
     }
+
+    /** Whether every node that may {@linkplain #call run a procedure} supports transactions that contain scripts. */
+    default boolean runsScriptsInTransactions() {
+        return true;
+    }
+
+    /** Prepares a chunked value that a procedure has read for {@link #open}, given a key of the same slot. */
+    default void locate(Key key, Value value) {}
+
+    /** Sends a query to all peers, and completes with their replies. That of an unreachable peer is empty. */
+    default CompletableFuture<List<byte[]>> survey(byte[] query) {
+        return CompletableFuture.completedFuture(List.of());
+    }
+
+    /** Sets the function that replies to the {@linkplain #survey queries} of peers. It must not block. */
+    default void answerSurveys(UnaryOperator<byte[]> responder) {}
+
+    /**
+     * Refuses a value before it is uploaded if it would exceed the quota of its namespace. A cluster checks this only
+     * as the chunks arrive.
+     *
+     * @throws ServiceException with {@link ServiceException.Reason#QUOTA_EXCEEDED}
+     */
+    default void requireRoom(Key key, long length) {}
 
     /**
      * Brings a message to those who {@linkplain #hear listen} on the other nodes of a cluster: once or, if a node does

@@ -31,6 +31,19 @@ public record Transaction(
      */
     public record Idempotency(Namespace namespace, byte[] key, byte[] digest) {}
 
+    /** Always holds, so that every release applies a transaction that carries it as a marker. */
+    private static final Requirement CLEARING = new Requirement(Key.ofServers("clearing"), Condition.NONE);
+
+    /** {@return one batch of the deletes that clear a namespace} */
+    public static Transaction clearing(List<Command> deletes) {
+        return new Transaction(deletes, List.of(CLEARING), false, null);
+    }
+
+    /** Whether this is part of {@linkplain #clearing clearing a namespace}. */
+    public boolean isClearing() {
+        return requirements.size() == 1 && requirements.get(0).equals(CLEARING);
+    }
+
     /** One command. */
     public static Transaction of(Command command) {
         return new Transaction(List.of(command), List.of(), false, null);

@@ -13,10 +13,12 @@ import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentMap;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
+import java.util.function.UnaryOperator;
 
 /**
  * Brings messages of this node to the others, and theirs to who listens here. What gathers while some are under way to
@@ -43,10 +45,13 @@ public final class Messenger {
 
     private static final int PATIENCE_MILLIS = 5_000;
 
+    private static final int SURVEY_TIMEOUT_MILLIS = 2_000;
+
     private final ShardClient client;
     private final Supplier<Collection<Endpoint>> others;
     private final ConcurrentMap<Endpoint, Line> lines = new ConcurrentHashMap<>();
     private volatile Consumer<Message> listener = message -> {};
+    private volatile UnaryOperator<byte[]> responder = query -> new byte[0];
 
     /**
      * Creates it.
@@ -74,6 +79,26 @@ public final class Messenger {
     ByteString receive(ByteString request) {
         decode(request).forEach(listener);
         return ByteString.copyFrom(new byte[] {1});
+    }
+
+    /** Sends a query to all peers, and completes with their replies. That of a peer which fails is empty. */
+    public CompletableFuture<List<byte[]>> survey(byte[] query) {
+        ByteString request = ByteString.copyFrom(query);
+        List<CompletableFuture<byte[]>> replies = others.get().stream()
+                .map(node -> client.ask(node, ShardClient.SURVEY, request, SURVEY_TIMEOUT_MILLIS)
+                        .handle((reply, failure) -> failure == null ? reply.toByteArray() : new byte[0]))
+                .toList();
+        return CompletableFuture.allOf(replies.toArray(CompletableFuture<?>[]::new))
+                .thenApply(done -> replies.stream().map(CompletableFuture::join).toList());
+    }
+
+    /** Sets the function that replies to the queries of peers. */
+    public void answerSurveys(UnaryOperator<byte[]> next) {
+        responder = next;
+    }
+
+    ByteString answerSurvey(ByteString query) {
+        return ByteString.copyFrom(responder.apply(query.toByteArray()));
     }
 
     /** The way to another node. */

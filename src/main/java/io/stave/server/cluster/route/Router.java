@@ -281,6 +281,11 @@ public final class Router {
                 : shards.home().open(value);
     }
 
+    /** Records that a chunked value is stored in the shard of a key, for {@link #open}. */
+    public void locate(Key key, Value value) {
+        var unused = notePlace(value, shards.shard(number(key)), key);
+    }
+
     /** Where a long value was found. */
     private record Place(Shard shard, int slot) {}
 

@@ -44,6 +44,9 @@ public final class ShardClient {
     /** Messages to who listens on the other node, as {@link Messenger} has them; about no group. */
     static final byte MESSAGES = 6;
 
+    /** A query for {@link Messenger#survey}, about no group. Release 0.3.0 sends an empty reply. */
+    static final byte SURVEY = 7;
+
     static final int HEADER_BYTES = 1 + Integer.BYTES + 1;
 
     /** For so long one answer to the question is waited for whether a node is up to date. */

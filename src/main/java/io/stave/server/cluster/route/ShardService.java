@@ -71,6 +71,9 @@ public final class ShardService implements RpcProcessor<BytesValue> {
         if (what == ShardClient.MESSAGES && messenger != null) {
             return CompletableFuture.completedFuture(messenger.receive(wanted));
         }
+        if (what == ShardClient.SURVEY && messenger != null) {
+            return CompletableFuture.completedFuture(messenger.answerSurvey(wanted));
+        }
         LocalShard shard = others.apply(header.getInt(1));
         if (shard == null || !shard.isMember()) {
             return CompletableFuture.completedFuture(ByteString.EMPTY);

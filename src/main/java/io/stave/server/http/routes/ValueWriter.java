@@ -7,7 +7,6 @@ import io.stave.server.http.exchange.Body;
 import io.stave.server.http.exchange.Exchange;
 import io.stave.server.http.exchange.HttpException;
 import io.stave.server.http.exchange.MemoryQueue;
-import io.stave.server.replica.local.LocalStore;
 import io.stave.server.service.Command;
 import io.stave.server.service.Condition;
 import io.stave.server.service.Key;
@@ -75,9 +74,7 @@ public final class ValueWriter {
 
     /** Refuses a long value before it is sent, if the disk or its namespace has no space for it. */
     public void refuseIfFull(Key key, long length) {
-        if (shared.service() instanceof LocalStore store) { // the shards of a cluster are asked when it has come
-            store.requireRoom(key, length);
-        }
+        shared.service().requireRoom(key, length);
         DiskRoom disk = shared.service().health().disk();
         if (disk != null && length > disk.spareBytes()) {
             throw new ServiceException(

@@ -7,12 +7,18 @@ import io.stave.server.util.Memory.Block;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.EnumMap;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentMap;
 import java.util.function.Consumer;
+import java.util.function.Function;
+import java.util.function.Predicate;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -56,6 +62,8 @@ public final class Channels {
     private final KeyEvents events = new KeyEvents(this);
 
     private volatile Consumer<Message> others = message -> {};
+    private volatile Function<byte[], CompletableFuture<List<byte[]>>> survey =
+            query -> CompletableFuture.completedFuture(List.of());
 
     public Channels() {
         for (Kind kind : Kind.values()) {
@@ -73,6 +81,10 @@ public final class Channels {
             }
         });
         others = service::publish;
+        survey = service::survey;
+        // A cluster client queries every node and adds up the replies, so only its own node reports its subscribers.
+        service.answerSurveys(
+                query -> Census.encodeReply(countHere(Census.decode(query), client -> !client.isClusterClient())));
         events.connect(service);
     }
 
@@ -141,22 +153,41 @@ public final class Channels {
         return all;
     }
 
-    /** {@return what somebody has subscribed to who may hear a message} */
-    public List<byte[]> names(Kind kind, Message message) {
-        return of(kind).values().stream()
-                .filter(audience -> audience.count(message) > 0)
-                .map(audience -> audience.name.array())
-                .toList();
-    }
-
     /** {@return how many channels or patterns have subscribers} */
     public int count(Kind kind) {
         return of(kind).size();
     }
 
-    /** {@return how many have subscribed to exactly the channel of a message, and may hear it} */
-    public int subscribers(Message message) {
-        Audience named = of(message.sharded() ? Kind.SHARD : Kind.CHANNEL).get(ByteBuffer.wrap(message.channel()));
-        return named == null ? 0 : named.count(message);
+    /** Completes with the number of subscribers on all reachable nodes, for each name that has any. */
+    public CompletableFuture<Map<ByteBuffer, Integer>> count(Census census) {
+        Map<ByteBuffer, Integer> total = countHere(census, client -> true);
+        return survey.apply(census.encode()).thenApply(replies -> {
+            replies.forEach(reply -> Census.addReply(reply, total));
+            return total;
+        });
+    }
+
+    private Map<ByteBuffer, Integer> countHere(Census census, Predicate<Subscriber> included) {
+        ConcurrentMap<ByteBuffer, Audience> all = of(census.kind());
+        byte[] pattern = census.pattern();
+        Stream<Audience> selected;
+        if (pattern == null) {
+            selected = census.names().stream()
+                    .map(name -> all.get(ByteBuffer.wrap(name)))
+                    .filter(Objects::nonNull);
+        } else {
+            Glob glob = new Glob(pattern);
+            selected = all.values().stream().filter(audience -> glob.matches(audience.name.array()));
+        }
+        Map<ByteBuffer, Integer> counts = new HashMap<>();
+        selected.forEach(audience -> {
+            long count = audience.clients.stream()
+                    .filter(included.and(client -> client.mayHear(census.scope())))
+                    .count();
+            if (count > 0) {
+                counts.put(audience.name, (int) count);
+            }
+        });
+        return counts;
     }
 }

@@ -178,6 +178,9 @@ public final class KeyEvents {
     }
 
     private void applied(Transaction transaction, Outcome outcome) {
+        if (transaction.isClearing()) {
+            return; // Redis publishes no event for the keys that FLUSHDB removes.
+        }
         for (int i = 0; outcome.applied() && i < outcome.results().size(); i++) {
             Command command = transaction.commands().get(i);
             Result result = outcome.results().get(i);

@@ -37,6 +37,11 @@ public final class Subscriber implements AutoCloseable {
         /** Whether the client may hear a message. */
         boolean mayHear(Message message);
 
+        /** Whether the client belongs to a library that adds up the {@code PUBSUB} replies of all nodes itself. */
+        default boolean isClusterClient() {
+            return false;
+        }
+
         /** There are messages to be sent, of which the event loop does not know yet. */
         void ring();
 
@@ -140,6 +145,10 @@ public final class Subscriber implements AutoCloseable {
 
     boolean mayHear(Message message) {
         return line.mayHear(message);
+    }
+
+    boolean isClusterClient() {
+        return line.isClusterClient();
     }
 
     /** Adds a message. */

@@ -5,25 +5,28 @@ import io.stave.server.redis.TransactionQueue;
 import io.stave.server.redis.Verb.Group;
 import io.stave.server.redis.Verb.Keys;
 import io.stave.server.redis.Verbs;
+import io.stave.server.redis.channels.Census;
 import io.stave.server.redis.channels.Channels;
 import io.stave.server.redis.channels.Kind;
 import io.stave.server.redis.channels.Subscriber;
-import io.stave.server.redis.resp.Glob;
 import io.stave.server.redis.resp.Output;
 import io.stave.server.redis.resp.Parser;
 import io.stave.server.redis.resp.Reply;
 import io.stave.server.redis.resp.ReplyException;
 import io.stave.server.redis.resp.Words;
 import io.stave.server.service.Message;
+import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
+import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /** Commands that send messages, and that have a client hear them. */
 final class ChannelCommands {
 
     private static final byte[] NOTHING = {};
+    private static final byte[] EVERYTHING = {'*'};
 
     /** As long as keys may be: each name is compared with all patterns. */
     private static final int LONGEST_NAME = 65_000;
@@ -139,33 +142,39 @@ final class ChannelCommands {
         }
     }
 
-    /** Tells of those who would hear this client. */
+    /** PUBSUB: reports the subscribers on all nodes that would receive this client's messages. */
+    @SuppressWarnings("ByteBufferBackingArray") // Names wrap whole arrays.
     private static void describe(Client client, Words words, Channels channels) {
         boolean sharded = words.is(1, "SHARDCHANNELS") || words.is(1, "SHARDNUMSUB");
-        Message any = client.message(sharded, NOTHING, NOTHING);
+        Kind kind = sharded ? Kind.SHARD : Kind.CHANNEL;
+        Message scope = client.message(sharded, NOTHING, NOTHING);
+        Census census;
+        Reply<Map<ByteBuffer, Integer>> reply;
         if ((words.is(1, "CHANNELS") || words.is(1, "SHARDCHANNELS")) && words.count() <= 3) {
-            Glob pattern = new Glob(words.count() == 2 ? new byte[] {'*'} : name(words, 2, LONGEST_PATTERN));
-            List<byte[]> names = channels.names(sharded ? Kind.SHARD : Kind.CHANNEL, any).stream()
-                    .filter(pattern::matches)
-                    .toList();
-            client.reply((nothing, out) -> {
-                out.array(names.size());
-                names.forEach(out::bulk);
-            });
+            census = new Census(
+                    kind, scope, words.count() == 2 ? EVERYTHING : name(words, 2, LONGEST_PATTERN), List.of());
+            reply = (counts, out) -> {
+                out.array(counts.size());
+                counts.keySet().forEach(name -> out.bulk(name.array()));
+            };
         } else if (words.is(1, "NUMSUB") || words.is(1, "SHARDNUMSUB")) {
             List<byte[]> names = names(words, 2, LONGEST_NAME);
-            client.reply((nothing, out) -> {
+            census = new Census(kind, scope, null, names);
+            reply = (counts, out) -> {
                 out.array(2L * names.size());
                 for (byte[] name : names) {
                     out.bulk(name);
-                    out.number(channels.subscribers(client.message(sharded, name, NOTHING)));
+                    out.number(counts.getOrDefault(ByteBuffer.wrap(name), 0));
                 }
-            });
+            };
         } else if (words.is(1, "NUMPAT") && words.count() == 2) {
-            int count = channels.names(Kind.PATTERN, any).size();
-            client.reply((nothing, out) -> out.number(count));
+            census = new Census(Kind.PATTERN, scope, EVERYTHING, List.of());
+            reply = (counts, out) -> out.number(counts.size());
         } else {
             throw Verbs.unknownSubcommand(words);
+        }
+        if (!client.waits()) {
+            client.await(channels.count(census), reply);
         }
     }
 }

@@ -7,6 +7,8 @@ import io.stave.server.redis.Verb.Keys;
 import io.stave.server.redis.Verbs;
 import io.stave.server.redis.resp.ReplyException;
 import io.stave.server.redis.resp.Words;
+import io.stave.server.redis.scripts.ScriptTransaction;
+import io.stave.server.service.KeyValueService;
 import io.stave.server.service.KeyValueService.Consistency;
 import io.stave.server.service.Transaction;
 import io.stave.server.service.Transaction.Outcome;
@@ -73,7 +75,9 @@ final class TransactionCommands {
             client.leaveTransaction(true);
             throw new ReplyException("EXECABORT Transaction discarded because of previous errors.");
         }
-        if (!watched.isEmpty() || !queue.afterwards().isEmpty()) {
+        if (!watched.isEmpty()
+                || !queue.afterwards().isEmpty()
+                || !queue.scripts().isEmpty()) {
             executeAlone(client, queue, watched);
             return;
         }
@@ -91,12 +95,8 @@ final class TransactionCommands {
             return;
         }
         client.watched().clear();
-        Transaction transaction = new Transaction(queue.commands(), watched, false, null);
         client.leaveTransaction(false);
-        CompletableFuture<Outcome> outcomes = transaction.commands().isEmpty() && watched.isEmpty()
-                ? CompletableFuture.completedFuture(NOTHING)
-                : client.service().execute(transaction, Consistency.QUORUM);
-        CompletableFuture<Outcome> done = outcomes.thenApply(outcome -> {
+        CompletableFuture<Outcome> done = submit(client, queue, watched).thenApply(outcome -> {
             if (outcome.applied()) {
                 queue.afterwards().forEach(Runnable::run);
             }
@@ -110,5 +110,17 @@ final class TransactionCommands {
                 out.noArray();
             }
         });
+    }
+
+    private static CompletableFuture<Outcome> submit(Client client, TransactionQueue queue, List<Requirement> watched) {
+        KeyValueService service = client.service();
+        if (!queue.scripts().isEmpty()) {
+            // Encoding a large queue takes too long for the event loop.
+            return client.work(() -> ScriptTransaction.submit(service, queue, watched))
+                    .thenCompose(outcome -> outcome);
+        }
+        return queue.commands().isEmpty() && watched.isEmpty()
+                ? CompletableFuture.completedFuture(NOTHING)
+                : service.execute(new Transaction(queue.commands(), watched, false, null), Consistency.QUORUM);
     }
 }

@@ -23,8 +23,8 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A script in place of a client. It may use the commands that a transaction may have; each is carried out at once, on
- * the data that the script sees. For one thread.
+ * A script in place of a client. It may use the commands that a transaction may have, except scripts and subscriptions;
+ * each is executed at once, on the data that the script sees. For one thread.
  */
 final class ScriptClient extends Client {
 
@@ -81,7 +81,7 @@ final class ScriptClient extends Client {
         if (verb.arity < 0 ? words.count() < -verb.arity : words.count() != verb.arity) {
             return "ERR Wrong number of args calling Redis command from script";
         }
-        if (!verb.mayBeQueued() || verb.group == Group.SUBSCRIBE) {
+        if (!verb.mayBeQueued() || verb.group == Group.SUBSCRIBE || verb.group == Group.SCRIPT) {
             return "ERR This Redis command is not allowed from script";
         }
         return onlyReads && verb.right() != Right.READ

@@ -1,21 +1,26 @@
 package io.stave.server.redis.scripts;
 
 import io.stave.server.redis.Client;
+import io.stave.server.redis.TransactionQueue;
 import io.stave.server.redis.Verb.Group;
 import io.stave.server.redis.Verb.Keys;
 import io.stave.server.redis.Verbs;
 import io.stave.server.redis.lua.LuaString;
+import io.stave.server.redis.resp.ErrorLines;
 import io.stave.server.redis.resp.ReplyException;
 import io.stave.server.redis.resp.Words;
 import io.stave.server.service.Key;
 import io.stave.server.service.Namespace;
 import io.stave.server.service.Procedure.Call;
+import io.stave.server.service.ServiceException;
 import io.stave.server.util.Grant;
 import io.stave.server.util.Grant.Right;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
 
 /** Commands that run scripts, and that make them known. */
 public final class ScriptCommands {
@@ -43,16 +48,56 @@ public final class ScriptCommands {
                     : scripts.cache().find(LuaString.of(words.bytes(1)));
             int count = keyCount(words);
             if (known != null) {
-                Call call = call(client, words, count, onlyReads).apply(known.body());
-                client.connection().replies().call(call, (reply, out) -> out.reply(reply));
+                submit(client, call(client, words, count, onlyReads).apply(known.body()));
             } else if (!client.waits()) {
                 Function<LuaString, Call> call = call(client, words, count, onlyReads);
-                client.await(
-                        (byDigest ? find(client, scripts, words.text(1)) : read(client, scripts, words.bytes(1)))
-                                .thenCompose(body -> client.service().call(List.of(call.apply(body)))),
-                        (replies, out) -> out.reply(replies.get(0)));
+                CompletableFuture<LuaString> body =
+                        byDigest ? find(client, scripts, words.text(1)) : read(client, scripts, words.bytes(1));
+                submitLater(client, body.thenApply(call));
             }
         });
+    }
+
+    /** Runs a script, or queues it if a transaction is open. */
+    private static void submit(Client client, Call call) {
+        TransactionQueue queue = client.queue();
+        if (queue == null) {
+            client.connection().replies().call(call, (reply, out) -> out.reply(reply));
+        } else {
+            queue.add(call);
+            client.connection().replies().reply((nothing, out) -> out.queued());
+        }
+    }
+
+    /** Like {@link #submit}, for a script that first has to be loaded or compiled. */
+    private static void submitLater(Client client, CompletableFuture<Call> loading) {
+        TransactionQueue queue = client.queue();
+        if (queue == null) {
+            client.await(
+                    loading.thenCompose(call -> client.service().call(List.of(call))),
+                    (replies, out) -> out.reply(replies.get(0)));
+        } else {
+            client.await(loading.handle(Loaded::new), (loaded, out) -> {
+                loaded.addTo(queue);
+                out.queued();
+            });
+        }
+    }
+
+    /** A script for a transaction, or the reason why it is not available. */
+    private record Loaded(@Nullable Call call, @Nullable Throwable failure) {
+
+        /** As in Redis, an unknown or invalid script fails at EXEC. Any other failure aborts the transaction. */
+        void addTo(TransactionQueue queue) {
+            if (failure == null) {
+                queue.add(Objects.requireNonNull(call));
+            } else if (ServiceException.cause(failure) instanceof ReplyException) {
+                queue.addError(ErrorLines.line(failure));
+            } else {
+                queue.abort();
+                throw new ReplyException(ErrorLines.line(failure));
+            }
+        }
     }
 
     /** What is to be run, but for the text of the script. */

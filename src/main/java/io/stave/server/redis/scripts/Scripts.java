@@ -16,6 +16,7 @@ import io.stave.server.util.Memory;
 import io.stave.server.util.Shared;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /** The scripts of a node: those that it knows, and those that run. */
@@ -24,8 +25,7 @@ public final class Scripts implements Procedure {
     private static final long MOST_MILLIS = 5_000;
 
     /** What one may hold in memory. */
-    private static final long MOST_BYTES =
-            Math.min(256L << 20, Runtime.getRuntime().maxMemory() / 16);
+    static final long MOST_BYTES = Math.min(256L << 20, Runtime.getRuntime().maxMemory() / 16);
 
     /** While others wait for its end. */
     private static final long HURRIED_MILLIS = 10;
@@ -68,7 +68,39 @@ public final class Scripts implements Procedure {
     }
 
     @Override
-    public byte[] run(byte[] encoded, Data data) {
+    public byte[] run(byte[] request, Data data) {
+        long millis = data.isHurried() ? HURRIED_MILLIS : MOST_MILLIS;
+        boolean isTransaction = ScriptTransaction.isTransaction(request);
+        try {
+            return isTransaction ? runTransaction(request, data, millis) : runScript(request, data, millis);
+        } catch (StoppedException e) {
+            if (data.isHurried() || isTransaction) {
+                Reason reason = data.isHurried() ? Reason.BUSY : Reason.VALUE_TOO_LONG;
+                throw new ServiceException(reason, String.valueOf(e.getMessage()));
+            }
+            data.clear();
+            return ReplyWriter.error("ERR " + e.getMessage());
+        }
+    }
+
+    /** The scripts of a transaction share one time limit. */
+    private byte[] runTransaction(byte[] request, Data data, long millis) {
+        long began = System.nanoTime();
+        return ScriptTransaction.run(request, data, script -> {
+            long left = millis - TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - began);
+            if (left <= 0) {
+                throw new StoppedException("the transaction took longer than " + millis + " ms; nothing was written");
+            }
+            return runScript(script, data, left);
+        });
+    }
+
+    /**
+     * Runs one script and returns its reply.
+     *
+     * @throws StoppedException if it has reached a limit or was killed
+     */
+    private byte[] runScript(byte[] encoded, Data data, long millis) {
         ScriptRequest request = ScriptRequest.decode(encoded);
         Shared shared = environment.shared;
         Verbs verbs = environment.verbs;
@@ -85,7 +117,6 @@ public final class Scripts implements Procedure {
         ScriptClient client = new ScriptClient(shared, verbs, request.grant(), request.namespace(), data);
         Output out = new Output(shared.memory(), USUAL_REPLY);
         boolean onlyReads = request.onlyReads() || script.onlyReads();
-        long millis = data.isHurried() ? HURRIED_MILLIS : MOST_MILLIS;
         ScriptRun run = new ScriptRun(globals, millis, new Budget(shared.memory()), client, out, onlyReads);
         running.add(run);
         try {
@@ -94,11 +125,7 @@ public final class Scripts implements Procedure {
         } catch (LuaError e) {
             return ReplyWriter.error(line(e, script));
         } catch (StoppedException e) {
-            if (data.isHurried()) {
-                throw new ServiceException(Reason.BUSY, String.valueOf(e.getMessage()));
-            }
-            data.clear();
-            return ReplyWriter.error("ERR " + e.getMessage() + "; nothing was written. script: " + script.digest());
+            throw new StoppedException(e.getMessage() + "; nothing was written. script: " + script.digest());
         } finally {
             running.remove(run);
             run.release();

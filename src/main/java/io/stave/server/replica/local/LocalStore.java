@@ -316,11 +316,7 @@ public final class LocalStore implements KeyValueService {
         return replica.upload(key);
     }
 
-    /**
-     * Refuses a value that is about to be uploaded if its namespace may not have so much.
-     *
-     * @throws ServiceException with {@link Reason#QUOTA_EXCEEDED}
-     */
+    @Override
     public void requireRoom(Key key, long length) {
         replica.requireRoom(key, length);
     }

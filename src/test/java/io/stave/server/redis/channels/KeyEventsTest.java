@@ -95,6 +95,22 @@ class KeyEventsTest {
     }
 
     @Test
+    void flushPublishesNoEventPerKey() throws IOException {
+        client.play("CONFIG SET notify-keyspace-events Eg => +OK");
+        assertEquals("[psubscribe, __key*, :1]", ear.call("PSUBSCRIBE", "__key*"));
+        client.play("""
+                MSET a 1 b 2 => +OK
+                FLUSHDB => +OK
+                SET c 3 => +OK
+                FLUSHALL => +OK
+                DBSIZE => :0
+                SET last 4 => +OK
+                DEL last => :1
+                """);
+        hears("__keyevent@0__:del", "last");
+    }
+
+    @Test
     void keysThatWereThereBeforeAreWatchedToo() throws IOException {
         assertEquals("[psubscribe, __key*, :1]", ear.call("PSUBSCRIBE", "__key*"));
         client.play("SET soon 1 PX 4000 => +OK");

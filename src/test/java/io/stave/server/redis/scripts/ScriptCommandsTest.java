@@ -13,6 +13,7 @@ import io.stave.server.util.Grant;
 import io.stave.server.util.Grant.Right;
 import java.io.IOException;
 import java.io.InputStream;
+import java.io.UncheckedIOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -253,5 +254,104 @@ class ScriptCommandsTest {
             assertTrue(eval(script).startsWith("-NOPERM "), script);
         }
         assertEquals("[:1, nil]", eval("return {redis.acl_check_cmd('get', 'a'), redis.acl_check_cmd('set', 'a', 1)}"));
+    }
+
+    private String transaction(List<?>... commands) throws IOException {
+        assertEquals("+OK", client.call("MULTI"));
+        for (List<?> command : commands) {
+            assertEquals("+QUEUED", client.call(command.toArray()));
+        }
+        return client.call("EXEC");
+    }
+
+    @Test
+    void scriptsRunInOrderWithTheOtherCommandsOfATransaction() throws IOException {
+        client.call("SCRIPT", "LOAD", SUM);
+        restart();
+        String append = "return redis.call('append', KEYS[1], ARGV[1])";
+        assertEquals(
+                "[+OK, :2, ab, :3, :3, +OK, :1, :2]",
+                transaction(
+                        List.of("SET", "k", "a"),
+                        List.of("EVAL", append, 1, "k", "b"),
+                        List.of("GET", "k"),
+                        List.of("EVALSHA", SUM_DIGEST, 0, 1, 2),
+                        List.of("EVAL", append, 1, "k", "c"),
+                        List.of("SELECT", 1),
+                        List.of("EVAL", append, 1, "k", "d"),
+                        List.of("APPEND", "k", "e")));
+        assertEquals("de", client.call("GET", "k"));
+    }
+
+    @Test
+    void failingScriptDoesNotAffectTheRestOfATransaction() throws IOException {
+        String reply = transaction(
+                List.of("EVALSHA", SUM_DIGEST, 0),
+                List.of("EVAL", "not lua", 0),
+                List.of("EVAL", "return 1", 5),
+                List.of("EVAL", "redis.call('incr', 'n') return redis.call('eval', 'return 1', 0)", 0),
+                List.of("INCR", "n"));
+        assertTrue(
+                reply.matches(
+                        "\\[-NOSCRIPT .*, -ERR Error compiling .*, -ERR Number of keys .*, -ERR .* not allowed from script.*, :2]"),
+                reply);
+    }
+
+    @Test
+    void scriptOverItsLimitDiscardsTheWholeTransaction() throws IOException {
+        String reply = transaction(
+                List.of("SET", "k", 1), List.of("EVAL", "return ('x'):rep(1e9)", 0), List.of("SET", "k", 2));
+        assertTrue(reply.startsWith("-ERR the script needs more than"), reply);
+        assertEquals(":0", client.call("EXISTS", "k"));
+    }
+
+    @Test
+    void watchGuardsATransactionWithScripts() throws IOException {
+        List<?> increment = List.of("EVAL", "return redis.call('incr', 'n')", 0);
+        client.call("SET", "guard", 1);
+        client.call("WATCH", "guard", "absent");
+        assertEquals("[:1]", transaction(increment));
+        client.call("WATCH", "guard");
+        client.call("SET", "guard", 2);
+        String unused = transaction(increment);
+        assertEquals("1", client.call("GET", "n"));
+    }
+
+    @Test
+    void concurrentTransactionsWithScriptsAreAtomic() throws Exception {
+        List<CompletableFuture<Void>> clients = new ArrayList<>();
+        for (int i = 0; i < 4; i++) {
+            clients.add(CompletableFuture.runAsync(
+                    () -> {
+                        try (RawClient own = new RawClient(server.redisPort())) {
+                            for (int round = 0; round < 50; round++) {
+                                own.call("MULTI");
+                                own.call("INCR", "n");
+                                own.call("EVAL", "return redis.call('decr', 'n')", 0);
+                                assertEquals("[:1, :0]", own.call("EXEC"));
+                            }
+                        } catch (IOException e) {
+                            throw new UncheckedIOException(e);
+                        }
+                    },
+                    task -> new Thread(task).start()));
+        }
+        clients.forEach(CompletableFuture::join);
+    }
+
+    @Test
+    void scriptUpdatesOneHashManyTimes() throws IOException {
+        assertEquals(
+                ":5000",
+                eval("for i = 1, 5000 do redis.call('hset', 'h', i, ('v'):rep(50)) redis.call('expire', 'h', 3600)"
+                        + " assert(redis.call('hlen', 'h') == i) end return #redis.call('hkeys', 'h')"));
+    }
+
+    @Test
+    void verbatimReplyCountsTowardsTheMemoryLimit() throws IOException {
+        client.call("HELLO", 3);
+        String reply = eval("local v = {verbatim_string = {format = 'txt', string = ('x'):rep(1e6)}}"
+                + " local t = {} for i = 1, 300 do t[i] = v end return t");
+        assertTrue(reply.startsWith("-ERR") && reply.contains("memory"));
     }
 }
