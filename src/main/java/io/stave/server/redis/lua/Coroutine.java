@@ -30,6 +30,10 @@ public final class Coroutine {
     /** The frame that waits for this coroutine, kept here so that it is measured. */
     private @Nullable Frame resumer;
 
+    /** The library call that waits: the resumer's while this coroutine runs, its own while it is suspended. */
+    @SuppressWarnings("UnusedVariable") // Read by reflection when memory is measured.
+    private @Nullable NativeCall waiting;
+
     private Coroutine(Run run, Function function) {
         this.run = run;
         this.function = function;
@@ -81,6 +85,8 @@ public final class Coroutine {
         }
         Coroutine before = run.coroutine;
         resumer = run.top;
+        NativeCall resuming = run.nativeCall;
+        waiting = resuming;
         if (before != null) {
             before.status = "normal";
         }
@@ -106,6 +112,8 @@ public final class Coroutine {
         } finally {
             run.coroutine = before;
             run.top = resumer;
+            waiting = status.equals("dead") ? null : run.nativeCall;
+            run.nativeCall = resuming;
             resumer = null;
             if (before != null) {
                 before.status = "running";
@@ -147,6 +155,7 @@ public final class Coroutine {
 
     private Object[] yield(Object[] values) {
         top = run.top;
+        NativeCall yielding = run.nativeCall;
         status = "suspended";
         Object[] next;
         try {
@@ -159,6 +168,7 @@ public final class Coroutine {
             throw new Abandoned();
         }
         run.top = top;
+        run.nativeCall = yielding;
         top = null;
         return next;
     }

@@ -154,6 +154,8 @@ final class Memory {
                     add(element);
                 }
             }
+        } else if (object instanceof NativeCall call) {
+            held += call.built;
         } else if (object instanceof String text) {
             held += text.length();
         } else if (object instanceof byte[] bytes) {

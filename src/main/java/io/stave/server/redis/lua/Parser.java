@@ -7,6 +7,7 @@ import io.stave.server.redis.lua.Script.SyntaxException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.function.LongConsumer;
 import org.jspecify.annotations.Nullable;
 
 /** Reads a script into the tree that is run. */
@@ -37,6 +38,10 @@ final class Parser {
 
     private static final int UNARY = 8;
 
+    /** The average size of the syntax tree per token, rounded up. */
+    private static final int TOKEN_BYTES = 64;
+
+    private final LongConsumer charge;
     private final Lexer lexer;
     private final String source;
     private Word word;
@@ -44,7 +49,8 @@ final class Parser {
     private Scope scope;
     private int levels;
 
-    Parser(byte[] text, String source) {
+    Parser(byte[] text, String source, LongConsumer charge) {
+        this.charge = charge;
         this.lexer = new Lexer(text, source);
         this.source = source;
         this.word = lexer.next();
@@ -69,6 +75,7 @@ final class Parser {
     }
 
     private Word take() {
+        charge.accept(TOKEN_BYTES);
         Word taken = word;
         word = next;
         next = lexer.next();

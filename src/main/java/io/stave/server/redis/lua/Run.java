@@ -44,8 +44,8 @@ public class Run {
     private final long nanos;
     private volatile @Nullable String stopped;
 
-    /** How many bytes functions of libraries have that are under way. */
-    private long building;
+    /** The innermost call of a library function. The outermost one stands for the host, which builds the reply. */
+    NativeCall nativeCall = new NativeCall(null, null, Function.NOTHING);
 
     private int depth;
     private long steps;
@@ -85,6 +85,7 @@ public class Run {
      */
     public Object run(Script script) {
         try {
+            allocate(script.bytes());
             return Operators.first(call(function(script), Function.NOTHING));
         } catch (StackOverflowError e) {
             throw error("stack overflow");
@@ -136,8 +137,13 @@ public class Run {
 
     /** Likewise for what a function of a library builds: nobody can reach that before the function returns it. */
     public final void build(long bytes) {
-        building += bytes;
+        nativeCall.built += bytes;
         allocate(bytes);
+    }
+
+    /** Counts a value, with everything it refers to, until the running library function returns. */
+    public final void hold(Object value) {
+        nativeCall.hold(value);
     }
 
     /** {@return how many bytes of memory it holds beside its values} */
@@ -147,12 +153,14 @@ public class Run {
 
     /** Calls a function of a library, which has built nothing more when it has returned. */
     final Object[] callNative(Function.Body body, Arguments arguments) {
-        long before = building;
+        NativeCall outer = nativeCall;
+        nativeCall = new NativeCall(outer, top, arguments.all());
         Object[] results;
         try {
+            allocate((long) Integer.BYTES * arguments.count());
             results = body.call(this, arguments);
         } finally {
-            building = before;
+            nativeCall = outer;
         }
         // Every call is charged, so that a function which declares nothing still leads to a measurement.
         allocate(Coroutine.BYTES);
@@ -161,7 +169,8 @@ public class Run {
 
     /** Counts all that functions under way refer to. */
     void measure(Memory into) {
-        into.add(building + bytesHeld());
+        into.add(bytesHeld());
+        into.add(nativeCall);
         into.add(globals);
         if (top != null) {
             into.add(top);
@@ -232,18 +241,22 @@ public class Run {
         return new LuaError(value, at == null ? "" : at.function.source(), at == null ? 0 : at.line);
     }
 
-    /** Where the function is that runs, with 1, or the one that has called it, with 2; empty if nobody knows. */
+    /**
+     * {@return the position of the running Lua function at level 1, of its caller at level 2, and so on} As in Lua 5.1,
+     * a running library function is level 0, and one that has called back, such as {@code pcall}, has no position.
+     */
     public String where(int level) {
-        Frame at = frame(level);
-        return at == null ? "" : at.function.source() + ":" + at.line + ": ";
-    }
-
-    @Nullable
-    Frame frame(int level) {
-        Frame at = level < 1 ? null : top;
-        for (int i = 1; i < level && at != null; i++) {
-            at = at.caller;
+        Frame frame = top;
+        NativeCall call = nativeCall;
+        for (int at = call.frame == frame ? 0 : 1; frame != null && at <= level; at++) {
+            if (call.frame == frame && call.outer != null) {
+                call = call.outer;
+            } else if (at == level) {
+                return frame.function.source() + ":" + frame.line + ": ";
+            } else {
+                frame = frame.caller;
+            }
         }
-        return at;
+        return "";
     }
 }

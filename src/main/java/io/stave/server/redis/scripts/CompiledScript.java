@@ -10,6 +10,7 @@ import java.security.NoSuchAlgorithmException;
 import java.util.Arrays;
 import java.util.HexFormat;
 import java.util.Set;
+import java.util.function.LongConsumer;
 
 /**
  * A script as a client has sent it.
@@ -43,10 +44,22 @@ record CompiledScript(LuaString body, String digest, Script script, boolean only
             text = Arrays.copyOfRange(text, end, text.length);
         }
         try {
-            return new CompiledScript(body, digest(body.bytes()), Script.of(text, SOURCE), onlyReads);
+            return new CompiledScript(body, digest(body.bytes()), Script.of(text, SOURCE, memoryLimit()), onlyReads);
         } catch (SyntaxException e) {
             throw new ReplyException("ERR Error compiling script (new function): " + e.getMessage());
         }
+    }
+
+    /** Stops the compilation of a script whose syntax tree alone exceeds the memory limit of a script. */
+    private static LongConsumer memoryLimit() {
+        long[] total = {0};
+        return bytes -> {
+            total[0] += bytes;
+            if (total[0] > Scripts.MOST_BYTES) {
+                throw new ReplyException(
+                        "ERR compiling the script needs more than " + Scripts.MOST_BYTES + " bytes of memory");
+            }
+        };
     }
 
     /** Reads a first line such as {@code #!lua flags=no-writes}. */

@@ -32,6 +32,7 @@ final class ReplyWriter {
 
     static byte[] write(Run run, Object value, boolean resp3, boolean returnsResp3) {
         ReplyWriter writer = new ReplyWriter(run, resp3, returnsResp3);
+        run.hold(value);
         writer.write(value);
         return writer.out.toByteArray();
     }
@@ -128,6 +129,7 @@ final class ReplyWriter {
             bulk(text.bytes());
             return;
         }
+        run.build(2L * (format.length() + text.length()));
         line('=', Integer.toString(format.length() + 1 + text.length()));
         out.writeBytes(format.bytes());
         out.write(':');

@@ -13,10 +13,8 @@ final class ScriptCache {
     private static final long MOST_BYTES =
             Math.min(16L << 20, Runtime.getRuntime().maxMemory() / 64);
 
-    /** What one takes beside its text, and for each byte of that. */
+    /** The size of a cached script, apart from its text and syntax tree. */
     private static final int OVERHEAD = 2_000;
-
-    private static final int PER_BYTE = 10;
 
     // Guarded by this.
     private final Map<LuaString, CompiledScript> byText = new LinkedHashMap<>(16, 0.75f, true);
@@ -44,7 +42,7 @@ final class ScriptCache {
     }
 
     private static long bytes(CompiledScript script) {
-        return OVERHEAD + (long) PER_BYTE * script.body().length();
+        return OVERHEAD + script.script().bytes() + script.body().length();
     }
 
     private synchronized void add(CompiledScript script) {

@@ -229,9 +229,9 @@ public final class BaseLibrary {
         if (text.length() > 0 && text.at(0) == 033) {
             return new Object[] {NIL, LuaString.of(shown + ": bad code in precompiled chunk")};
         }
-        run.build(10L * text.length());
+        run.build(2L * text.length());
         try {
-            return Function.values(run.function(Script.of(text.bytes(), shown)));
+            return Function.values(run.function(Script.of(text.bytes(), shown, run::build)));
         } catch (SyntaxException e) {
             return new Object[] {NIL, LuaString.of(String.valueOf(e.getMessage()))};
         }

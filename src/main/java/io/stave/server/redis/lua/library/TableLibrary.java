@@ -126,7 +126,11 @@ final class TableLibrary {
     /** Sorts by halves; a wrong order function gives a wrong order, and no more. */
     private static void sort(Run run, Object[] values, Object less) {
         run.build((long) values.length * Table.ENTRY_BYTES);
-        sort(run, values.clone(), values, 0, values.length, less);
+        Object[] scratch = values.clone();
+        // The comparator may remove values from the table, which leaves these arrays as their only holders.
+        run.hold(values);
+        run.hold(scratch);
+        sort(run, scratch, values, 0, values.length, less);
     }
 
     private static void sort(Run run, Object[] from, Object[] to, int first, int end, Object less) {

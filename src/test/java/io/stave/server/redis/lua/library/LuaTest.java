@@ -19,6 +19,7 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.function.Executable;
 
@@ -67,7 +68,7 @@ class LuaTest {
                 null,
                 () -> {
                     try {
-                        Object value = run.run(Script.of(script.getBytes(StandardCharsets.UTF_8), "s"));
+                        Object value = run.run(Script.of(script.getBytes(StandardCharsets.UTF_8), "s", bytes -> {}));
                         String text = Operators.toString(run, value).toString();
                         run.release();
                         result.complete(text);
@@ -193,6 +194,32 @@ class LuaTest {
                             .contains("memory"),
                     script);
         }
+    }
+
+    @Test
+    void memoryHeldByLibraryFunctionsCounts() {
+        assertAll(Stream.of(
+                        // The syntax tree of a chunk that turns out to be invalid.
+                        "return loadstring('return {' .. ('a,'):rep(1e5))",
+                        // Each level of pcall copies the arguments.
+                        "local t = {} for i = 1, 3000 do t[i] = pcall end t[3001] = type t[3002] = 1 pcall(unpack(t))",
+                        // Values that only the sort still refers to.
+                        "local function f(n) local t = {('x'):rep(1e5), ''} if n < 100 then table.sort(t, function(a, b)"
+                                + " t[1], a, b = 0, 0, 0 f(n + 1) end) end end f(1)",
+                        // Partial results in suspended coroutines.
+                        "local s = ('x'):rep(1e5) local t = {} for i = 1, 15 do t[i] = coroutine.wrap(function() local n = 0"
+                                + " return (('a'):rep(9):gsub('a', function() n = n + 1 if n == 9 then coroutine.yield() end"
+                                + " return s end)) end) t[i]() end")
+                .map(script -> () -> assertTrue(stopped(script, 60_000, 4 << 20).contains("memory"), script)));
+    }
+
+    @Test
+    void libraryFunctionsOnTheStackHaveNoPosition() {
+        assertEquals("x", run("return select(2, pcall(error, 'x'))"));
+        assertEquals("s:1: x", run("return select(2, pcall(error, 'x', 2))"));
+        assertEquals("x", run("return select(2, pcall(function() error('x', 2) end))"));
+        assertEquals("s:2: x", run("local function f() error('x', 3) end\nreturn select(2, pcall(f))"));
+        assertEquals("x", run("return select(2, pcall(assert, false, 'x'))"));
     }
 
     @Test
