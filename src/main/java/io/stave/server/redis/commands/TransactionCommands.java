@@ -116,8 +116,8 @@ final class TransactionCommands {
         KeyValueService service = client.service();
         if (!queue.scripts().isEmpty()) {
             // Encoding a large queue takes too long for the event loop.
-            return client.work(() -> ScriptTransaction.submit(service, queue, watched))
-                    .thenCompose(outcome -> outcome);
+            return client.work(() -> ScriptTransaction.encode(queue, watched))
+                    .thenCompose(call -> ScriptTransaction.submit(service, call));
         }
         return queue.commands().isEmpty() && watched.isEmpty()
                 ? CompletableFuture.completedFuture(NOTHING)

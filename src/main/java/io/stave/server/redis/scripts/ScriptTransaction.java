@@ -58,32 +58,35 @@ public final class ScriptTransaction {
         this.data = data;
     }
 
-    /** Executes a queue. The outcome is not applied if a watched key has changed. */
-    public static CompletableFuture<Outcome> submit(
-            KeyValueService service, TransactionQueue queue, List<Requirement> watched) {
+    /** {@return the call that executes a queue} */
+    public static Call encode(TransactionQueue queue, List<Requirement> watched) {
+        Set<Key> keys = new LinkedHashSet<>();
+        watched.forEach(requirement -> keys.add(requirement.key()));
+        queue.commands().forEach(command -> command.forEachKey(keys::add));
+        queue.scripts().forEach(script -> keys.addAll(script.call().keys()));
+        return new Call(List.copyOf(keys), request(queue, watched), false);
+    }
+
+    /** Executes an encoded queue. The outcome is not applied if a watched key has changed. */
+    public static CompletableFuture<Outcome> submit(KeyValueService service, Call call) {
         if (!service.runsScriptsInTransactions()) {
             throw new ServiceException(
                     Reason.UNAVAILABLE,
                     "scripts in a transaction require release 0.4 on all nodes of the cluster; nothing was written");
         }
-        Set<Key> keys = new LinkedHashSet<>();
-        watched.forEach(requirement -> keys.add(requirement.key()));
-        queue.commands().forEach(command -> command.forEachKey(keys::add));
-        queue.scripts().forEach(script -> keys.addAll(script.call().keys()));
-        return service.call(List.of(new Call(List.copyOf(keys), encode(queue, watched), false)))
-                .thenApply(answers -> {
-                    Outcome outcome = decodeOutcome(answers.get(0));
-                    for (Result result : outcome.results()) {
-                        Value value = result.value();
-                        if (value != null && value.isLong()) {
-                            service.locate(keys.iterator().next(), value); // With shards, all keys share a slot.
-                        }
-                    }
-                    return outcome;
-                });
+        return service.call(List.of(call)).thenApply(answers -> {
+            Outcome outcome = decodeOutcome(answers.get(0));
+            for (Result result : outcome.results()) {
+                Value value = result.value();
+                if (value != null && value.isLong()) {
+                    service.locate(call.keys().get(0), value); // With shards, all keys share a slot.
+                }
+            }
+            return outcome;
+        });
     }
 
-    private static byte[] encode(TransactionQueue queue, List<Requirement> watched) {
+    private static byte[] request(TransactionQueue queue, List<Requirement> watched) {
         ByteArrayOutputStream bytes = new ByteArrayOutputStream();
         try (DataOutputStream out = new DataOutputStream(bytes)) {
             out.writeByte(FORMAT);
