@@ -4,6 +4,7 @@ import io.stave.cli.commands.HintRebuildCommand;
 import io.stave.cli.common.CommandGroup;
 import io.stave.cli.inspect.HintDiffCommand;
 import io.stave.cli.inspect.HintDumpCommand;
+import io.stave.cli.inspect.HintFindCommand;
 import io.stave.cli.inspect.HintShowCommand;
 import io.stave.cli.inspect.HintVerifyCommand;
 import picocli.CommandLine.Command;
@@ -16,6 +17,7 @@ import picocli.CommandLine.Command;
         commandListHeading = "%nCommands:%n",
         subcommands = {
             HintShowCommand.class,
+            HintFindCommand.class,
             HintDumpCommand.class,
             HintVerifyCommand.class,
             HintDiffCommand.class,
@@ -28,5 +30,11 @@ import picocli.CommandLine.Command;
                     + " from its segment.",
             ""
         },
-        footer = {"", "Examples:", "  stave hint verify my-store", "  stave hint show my-store 7"})
+        footer = {
+            "",
+            "Examples:",
+            "  stave hint verify my-store",
+            "  stave hint show my-store 7",
+            "  stave hint find my-store user/42"
+        })
 public final class HintCommand extends CommandGroup {}

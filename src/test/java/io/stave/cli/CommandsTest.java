@@ -295,7 +295,7 @@ class CommandsTest {
                 List.of("get", "--hex", store, "xyz"),
                 List.of("get", "--hex", "--base64", store, "00"),
                 List.of("put", store, "a", "b", "--ttl", "soon"),
-                List.of("hint", "show", store),
+                List.of("segment", "show", store),
                 List.of("hint", "show", store, "seven"),
                 List.of("hint"),
                 List.of("report", store))) {

@@ -43,16 +43,16 @@ class FileAloneTest {
     void wholeFilesAreShownWhateverTheirName() throws IOException {
         for (String name : List.of("copied", "0000000000000002.hint")) {
             Path hint = copy(name, Files.readAllBytes(HINT));
-            assertSays(0, "every checksum verifies", Run.of("hint", "show", hint));
-            assertSays(0, "segment 0000000000000002", Run.of("hint", "show", hint));
-            assertSays(0, "unknown: only the store can tell", Run.of("hint", "show", hint));
+            assertSays(0, "checksums are valid", Run.of("hint", "show", hint));
+            assertSays(0, "segment 2", Run.of("hint", "show", hint));
+            assertSays(0, "unknown: the file is not in a store", Run.of("hint", "show", hint));
             assertSays(0, "\"state\":\"unknown\"", compact(Run.of("hint", "show", "--json", hint)));
             assertSays(0, "tombstone  pear", Run.of("hint", "dump", hint));
-            assertSays(0, "hint verifies", Run.of("hint", "verify", hint));
+            assertSays(0, "hint checksums valid", Run.of("hint", "verify", hint));
         }
         for (String name : List.of("copied", "0000000000000002.seg")) {
             Path segment = copy(name, Files.readAllBytes(SEGMENT));
-            assertSays(0, "follows segment 0000000000000001", Run.of("segment", "show", segment));
+            assertSays(0, "follows segment 1 ", Run.of("segment", "show", segment));
             assertSays(0, "tombstone  pear", Run.of("segment", "dump", segment));
             assertSays(0, "verifies", Run.of("segment", "verify", segment));
         }
@@ -68,8 +68,8 @@ class FileAloneTest {
         for (var damage : DamagedHints.all().entrySet()) {
             Path hint = copy(damage.getKey(), damage.getValue().apply(whole));
             int code = WRONG_IN_A_STORE_ONLY.contains(damage.getKey()) ? 0 : 3;
-            assertSays(code, code == 0 ? "verifies" : "damaged", Run.of("hint", "show", hint));
-            assertSays(code, code == 0 ? "hint verifies" : "expected", Run.of("hint", "verify", hint));
+            assertSays(code, code == 0 ? "checksums are valid" : "damaged", Run.of("hint", "show", hint));
+            assertSays(code, code == 0 ? "hint checksums valid" : "expected", Run.of("hint", "verify", hint));
         }
     }
 
@@ -100,17 +100,7 @@ class FileAloneTest {
     void whatNeedsTheStoreSaysSo() throws IOException {
         Path hint = copy("copied.hint", Files.readAllBytes(HINT));
         for (String command : List.of("diff", "rebuild")) {
-            assertSays(2, "lies in no store", Run.of("hint", command, hint));
+            assertSays(2, "is not in a store", Run.of("hint", command, hint));
         }
-    }
-
-    /** The number in a table is that of the file, and every command takes it. */
-    @Test
-    void aSegmentHasOneNumber() throws IOException {
-        Path store = GoldenStore.copy(directory.resolve("store"));
-        assertSays(0, "0000000000000002 ", Run.of("info", store));
-        Run byNumber = Run.of("segment", "show", store, "0000000000000002");
-        assertEquals(Run.of("segment", "show", store, "2"), byNumber);
-        assertEquals(Run.of("segment", "show", store.resolve("0000000000000002.seg")), byNumber);
     }
 }

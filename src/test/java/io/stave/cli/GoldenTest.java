@@ -31,6 +31,8 @@ class GoldenTest {
             Map.entry("hint-show-json", List.of("hint", "show", "--json", "STORE", "1")),
             Map.entry("hint-dump", List.of("hint", "dump", "STORE", "2")),
             Map.entry("hint-dump-json", List.of("hint", "dump", "--json", "STORE/0000000000000002.hint")),
+            Map.entry("hint-find", List.of("hint", "find", "STORE", "apple")),
+            Map.entry("hint-find-json", List.of("hint", "find", "--json", "STORE", "pear")),
             Map.entry("hint-verify", List.of("hint", "verify", "STORE")),
             Map.entry("hint-diff", List.of("hint", "diff", "STORE", "2")),
             Map.entry("segment-show", List.of("segment", "show", "STORE", "2")),

@@ -283,6 +283,28 @@ class ImportTest {
     }
 
     @Test
+    void expiryAcceptsTheUtcOffsetsOfPsqlAndStrftime() throws IOException {
+        List<String> times = List.of(
+                "2999-01-01 00:00:00+00",
+                "2998-12-31 19:00:00.000000-05",
+                "2999-01-01 05:30:00+05:30",
+                "2999-01-01T00:00:00+0000",
+                "2998-12-31 20:30:00 -0330",
+                "2999-01-01 01:00+01",
+                "2999-01-01 00:00:00 UTC",
+                "2999-01-01 01:00:00 +0100 CET");
+        for (String time : times) {
+            Run run = load("key,value,expires\na,1," + time + "\n");
+            assertEquals(0, run.code(), run::toString);
+            assertEquals(
+                    List.of("{\"key\":\"a\",\"value\":\"1\",\"expires\":\"2999-01-01T00:00:00Z\"}"), entries(), time);
+        }
+        for (String time : List.of("2999-01-01 00:00:00", "2999-01-01 00:00:00+25", "2999-02-30 00:00:00+00")) {
+            assertEquals(1, load("key,value,expires\na,1," + time + "\n").code(), time);
+        }
+    }
+
+    @Test
     void aValueThatIsNoTextIsTheJsonThatStandsThere() throws IOException {
         Run run = load(
                 "{\"key\":1,\"value\":{\"b\" :[1.50,\n\"\\u00e9\"]} ,\"size\":3}\n{\"key\":true,\"value\":-0.0e1}\n");

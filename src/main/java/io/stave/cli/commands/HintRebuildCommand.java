@@ -27,10 +27,10 @@ import picocli.CommandLine.Parameters;
         header = "Rebuild hints from their segments.",
         description = {
             "",
-            "Rebuilds one hint, or those of all sealed segments. Opening a store for writing does this by"
-                    + " itself for hints that are missing or damaged. If a segment is damaged, its hint is left"
-                    + " unchanged, the others are rebuilt, and the exit code is 3. Takes the lock of the store:"
-                    + " exits with 4 if another process has it open for writing.",
+            "Rebuilds one hint, or those of all sealed segments, immediately. If a segment is damaged, its hint"
+                    + " is left unchanged, the others are rebuilt, and the exit code is 3. Takes the store's lock, and"
+                    + " exits with 4 if another process has the store open for writing. A process that keeps the store"
+                    + " open repairs damaged hints in the background; a short run may close it before that.",
             ""
         },
         footer = {"", "Examples:", "  stave hint rebuild my-store 7", "  stave hint rebuild my-store"})

@@ -33,7 +33,7 @@ public abstract class Inspection<F extends Record> extends StoreCommand {
         F findings = find(progress);
         progress.close();
         if (json) {
-            Json.print(findings, terminal.out());
+            Json.print(document(findings), terminal.out());
         } else {
             show(findings, new ReportPrinter(terminal.out(), terminal.outStyle()));
         }
@@ -42,6 +42,11 @@ public abstract class Inspection<F extends Record> extends StoreCommand {
 
     /** Finds out; shows nothing. */
     protected abstract F find(Progress progress) throws IOException;
+
+    /** Returns the record that {@code --json} prints. */
+    protected Record document(F findings) {
+        return findings;
+    }
 
     /** Shows it to people. */
     protected abstract void show(F findings, ReportPrinter printer);

@@ -11,7 +11,6 @@ import io.stave.StoreLockedException;
 import io.stave.cli.terminal.ExitCode;
 import io.stave.cli.terminal.Progress;
 import io.stave.cli.terminal.Terminal;
-import io.stave.engine.format.manifest.ManifestFile;
 import io.stave.engine.io.FileErrors;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -32,7 +31,7 @@ public abstract class StoreCommand implements Callable<Integer> {
 
     /** The description of the parameter that names a segment, and with it its hint. */
     protected static final String SEGMENT =
-            "The number of the segment as 'stave info' shows it, or the name of its file or hint. Instead of STORE"
+            "The id of the segment as 'stave info' shows it, or the name of its file or hint. Instead of STORE"
                     + " and SEGMENT you can also give the path of that file.";
 
     /** The key of what a server writes first into its store. */
@@ -83,15 +82,15 @@ public abstract class StoreCommand implements Callable<Integer> {
      */
     protected final Path store() {
         Path path = path();
-        if (isStoreFile(path)) {
-            path = Objects.requireNonNullElse(path.getParent(), Path.of(""));
+        if (StorePaths.isStoreFile(path)) {
+            path = StorePaths.directoryOf(path);
         }
         try {
             if (!Files.readAttributes(path, BasicFileAttributes.class).isDirectory()) {
                 throw usage(path + " is not a directory");
             }
-            if (!isStore(path)) {
-                throw usage(path + " is not a store: it has no MANIFEST and no segments");
+            if (!StorePaths.isStore(path)) {
+                throw usage(StorePaths.notAStore(path));
             }
             return path;
         } catch (NoSuchFileException e) {
@@ -109,7 +108,7 @@ public abstract class StoreCommand implements Callable<Integer> {
      * What was given to name a segment: in words, or by its file in the place of the store; null if it was not named.
      */
     protected final @Nullable String segmentName(@Nullable String given) {
-        return given == null && isStoreFile(path()) ? String.valueOf(path().getFileName()) : given;
+        return given == null && StorePaths.isStoreFile(path()) ? String.valueOf(path().getFileName()) : given;
     }
 
     /**
@@ -120,32 +119,14 @@ public abstract class StoreCommand implements Callable<Integer> {
      */
     protected final @Nullable Path fileAlone(@Nullable String given) {
         Path path = path();
-        boolean alone = given == null
-                && Files.isRegularFile(path)
-                && !(isStoreFile(path) && Files.exists(path.resolveSibling(ManifestFile.NAME)));
-        return alone ? path : null;
+        return given == null && StorePaths.isStandaloneFile(path) ? path : null;
     }
 
     /** Fails if a file was given that lies in no store, where that does not do. */
     protected final void refuseFileAlone(@Nullable String given) {
         Path file = fileAlone(given);
         if (file != null) {
-            throw usage(file + " lies in no store: this takes a hint, its segment and the MANIFEST that lists them");
-        }
-    }
-
-    private static boolean isStoreFile(Path path) {
-        Path name = path.getFileName();
-        return name != null && name.toString().matches("[0-9a-f]{16}\\.(seg|hint)") && Files.isRegularFile(path);
-    }
-
-    /** Whether there is a store: one that has lost its MANIFEST is one too, and a sad one. */
-    private static boolean isStore(Path path) throws IOException {
-        if (Files.exists(path.resolve(ManifestFile.NAME))) {
-            return true;
-        }
-        try (var names = Files.newDirectoryStream(path, "*.seg")) {
-            return names.iterator().hasNext();
+            throw usage(file + " is not in a store; this command needs the segments and their MANIFEST");
         }
     }
 

@@ -4,6 +4,7 @@ import io.stave.cli.common.Durations;
 import java.nio.charset.StandardCharsets;
 import java.time.DateTimeException;
 import java.time.Instant;
+import java.time.ZoneOffset;
 import java.util.ArrayList;
 import java.util.Base64;
 import java.util.HashMap;
@@ -13,10 +14,17 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /** Gathers the fields of one entry after another, whatever the format of the file, and says why there is none if so. */
 final class EntryBuilder {
+
+    /** A timestamp as psql, strftime's %z, GNU date and Go print it: a space for the T, and any form of UTC offset. */
+    private static final Pattern TIMESTAMP =
+            Pattern.compile("(?i)([+-]?\\d{4,10}-\\d\\d-\\d\\d)[T ](\\d\\d:\\d\\d)(:\\d\\d(?:[.,]\\d{1,9})?)?"
+                    + " ?(?:Z|UTC|GMT|([+-]\\d\\d(?::?\\d\\d){0,2})(?: [A-Z]{3,5})?)");
 
     /** How many names a message lists, and how much of a text it quotes. */
     private static final int NAMES_SHOWN = 10;
@@ -152,10 +160,21 @@ final class EntryBuilder {
         }
     }
 
+    /** Converts the variants that {@link #TIMESTAMP} matches to ISO 8601; returns any other text unchanged. */
+    private static String toIso(String text) {
+        Matcher parts = TIMESTAMP.matcher(text);
+        if (!parts.matches()) {
+            return text;
+        }
+        String seconds = Objects.requireNonNullElse(parts.group(3), ":00").replace(',', '.');
+        String zone =
+                parts.group(4) == null ? "Z" : ZoneOffset.of(parts.group(4)).getId();
+        return parts.group(1) + "T" + parts.group(2) + seconds + zone;
+    }
+
     private @Nullable Instant time(String text) {
         try {
-            // Some programs write a blank for the T.
-            return Instant.parse(text.strip().replace(' ', 'T'));
+            return Instant.parse(toIso(text.strip()));
         } catch (DateTimeException e) {
             refuse("'" + shown(text) + "' is not a time like 2030-01-31T12:00:00Z");
             return null;

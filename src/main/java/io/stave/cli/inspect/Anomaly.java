@@ -12,6 +12,7 @@ import io.stave.engine.format.manifest.ListedSegment;
 import io.stave.engine.format.manifest.Manifest;
 import io.stave.engine.format.segment.ScanResult;
 import io.stave.engine.format.segment.SegmentNames;
+import java.nio.file.Path;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -40,9 +41,8 @@ public record Anomaly(
         DATA_LOST
     }
 
-    /** What an open does about a hint that does not verify. */
-    static final String SCANS =
-            "the next open reads the segment instead and writes a new hint: nothing is lost but time";
+    /** The consequence of a damaged or missing hint. After a clean close, an open reads KEYDIR and no hints. */
+    static final String SCANS = "no data is lost: the segment is scanned whenever this hint is needed";
 
     /** The same, if only the filter is wrong, in which merges look for keys. */
     static final String NEEDS_NO_FILTER =
@@ -70,8 +70,13 @@ public record Anomaly(
         details.put("expected", expected);
         details.put("found", actual);
         details.put("recovery", recovery);
-        details.put("you may", advice);
+        details.put("fix", advice);
         return details;
+    }
+
+    /** Returns a copy whose file name is qualified with a directory. */
+    Anomaly in(Path directory) {
+        return new Anomaly(severity, directory.resolve(file).toString(), offset, expected, actual, recovery, advice);
     }
 
     /** What they tell the shell. */
@@ -81,7 +86,7 @@ public record Anomaly(
 
     /** Something wrong in a file that lies in no store. */
     static Anomaly alone(String file, long offset, String expected, String actual) {
-        String recovery = "unknown: the file lies in no store";
+        String recovery = "unknown: the file is not in a store";
         String advice =
                 switch (actual) {
                     case "STAVESEG" -> "look at it with 'stave segment': it is a segment";
@@ -97,9 +102,7 @@ public record Anomaly(
         if (listed == null) {
             return alone(files.hint(), bad.offset(), bad.expected(), bad.actual());
         }
-        String advice = (recovery.equals(SCANS) ? "let it be, or " : "") + rebuild(listed.id())
-                + "; if no crash of the machine explains it, check the disk";
-        return hint(files.hint(), bad.offset(), bad.expected(), bad.actual(), recovery, advice);
+        return hint(files.hint(), bad.offset(), bad.expected(), bad.actual(), recovery, rebuild(files, listed));
     }
 
     /** Hints, and the keydir, only say what can be found out otherwise. */
@@ -108,29 +111,34 @@ public record Anomaly(
         return new Anomaly(Severity.ADVICE_LOST, file, offset, expected, actual, recovery, advice);
     }
 
-    private static String rebuild(long segmentId) {
-        return "run 'stave hint rebuild STORE " + SegmentNames.number(segmentId) + "'";
+    private static String rebuild(SegmentFiles files, ListedSegment segment) {
+        return "run '" + rebuildCommand(files, segment.id()) + "', or leave it to a long-running writer";
+    }
+
+    private static String rebuildCommand(SegmentFiles files, long segmentId) {
+        String store = files.directory().path().toString();
+        String quoted = store.isEmpty() ? "." : store.contains(" ") ? '"' + store + '"' : store;
+        return "stave hint rebuild " + quoted + " " + segmentId;
     }
 
     /** A segment without a hint. */
-    static Anomaly noHint(String hint, ListedSegment segment) {
+    static Anomaly noHint(SegmentFiles files, ListedSegment segment) {
         boolean sealed = segment.isSealed();
-        String expected =
-                sealed ? "a hint beside each sealed segment" : "no hint yet: the segment gets one when it is sealed";
-        String recovery = sealed ? SCANS : "the next open reads the segment";
-        String advice = sealed ? "let it be, or " + rebuild(segment.id()) : "let it be";
-        return new Anomaly(Severity.HARMLESS, hint, 0, expected, "no file", recovery, advice);
+        String expected = sealed ? "a hint for each sealed segment" : "no hint until the segment is sealed";
+        String recovery = sealed ? SCANS : "the next open scans the segment";
+        String advice = sealed ? rebuild(files, segment) : "none needed";
+        return new Anomaly(Severity.HARMLESS, files.hint(), 0, expected, "no file", recovery, advice);
     }
 
     /** A hint that is believed and does not say what its segment holds. */
-    static Anomaly different(String hint, HintDiff.Result diff) {
+    static Anomaly different(SegmentFiles files, HintDiff.Result diff) {
         HintDiff.Difference first = diff.differences().get(0);
         String expected =
                 "at offset " + first.offset() + " of the segment, of key " + first.key() + ": " + first.segment();
         String others = diff.differing() == 1 ? "" : ", and " + (diff.differing() - 1) + " other differences";
         String recovery = "none: the hint verifies, so it is believed";
-        String advice = rebuild(diff.segment().id()) + " and report this: it is a bug";
-        return hint(hint, 0, expected, first.hint() + others, recovery, advice);
+        String advice = "run '" + rebuildCommand(files, diff.segment().id()) + "', and report this as a bug";
+        return hint(files.hint(), 0, expected, first.hint() + others, recovery, advice);
     }
 
     /** A hint that an open has refused. */

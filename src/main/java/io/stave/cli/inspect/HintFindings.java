@@ -10,28 +10,43 @@ import org.jspecify.annotations.Nullable;
  * What a hint says, and whether it would be believed.
  *
  * @param file the name of the hint
+ * @param path its path
  * @param length the bytes of the file; 0 if there is none
  * @param segment the segment it stands beside, as the MANIFEST lists it
  * @param trusted whether an open believes it
  * @param filterTrusted whether a merge believes its filter
  * @param indexTrusted whether a walk over keys in order believes its index; true if it has none
  * @param header what its header says; null if that does not verify
- * @param entries what was read of its entries: all of them if it is trusted, else those before the damage
+ * @param entries statistics of the readable entries; null if damage prevents reading any
+ * @param entriesComplete whether every entry was readable
  * @param share what of the segment is live; null if the store could not be opened to find out
  * @param anomalies why it is not trusted
  */
 public record HintFindings(
         String file,
+        String path,
         long length,
         SegmentRef segment,
         boolean trusted,
         boolean filterTrusted,
         boolean indexTrusted,
         @Nullable HintHeader header,
-        Records entries,
+        @Nullable Records entries,
+        boolean entriesComplete,
         @Nullable Share share,
         List<Anomaly> anomalies)
         implements HasAnomalies {
+
+    /** Whether the file does not exist. An empty file is damaged, not missing. */
+    boolean isMissing() {
+        return !trusted && anomalies.stream().noneMatch(Anomaly::isCorruption);
+    }
+
+    /** The number of entries, or null if it is unknown. */
+    @Nullable
+    Long entryCount() {
+        return entries != null && entriesComplete ? entries.count() : null;
+    }
 
     /** Whether nothing is wrong with it. */
     boolean isSound() {
@@ -42,7 +57,7 @@ public record HintFindings(
     public record SegmentRef(
             long id, String file, String state, long length, String digest, long minVersion, long maxVersion) {
 
-        private static final String UNKNOWN = "unknown";
+        static final String UNKNOWN = "unknown";
 
         static SegmentRef of(ListedSegment segment) {
             return new SegmentRef(

@@ -22,6 +22,7 @@ final class HintInspector {
     private final SegmentFiles files;
     private final List<Anomaly> anomalies = new ArrayList<>();
     private final Records.Counter entries = new Records.Counter();
+    private boolean entriesComplete;
 
     HintInspector(SegmentFiles files) {
         this.files = files;
@@ -31,7 +32,7 @@ final class HintInspector {
     HintFindings find(HintFindings.@Nullable Share share) throws IOException {
         ListedSegment listed = files.listed();
         if (listed != null && (!listed.isSealed() || !files.directory().exists(files.hint()))) {
-            anomalies.add(Anomaly.noHint(files.hint(), listed));
+            anomalies.add(Anomaly.noHint(files, listed));
             return findings(false, false, false, share);
         }
         boolean trusted = verifies(true, Anomaly.SCANS, () -> {
@@ -39,9 +40,7 @@ final class HintInspector {
                 hint.read(entries::add);
             }
         });
-        if (!trusted) {
-            readWhatCanBe();
-        }
+        entriesComplete = trusted || readWhatCanBe();
         boolean filterTrusted = verifies(trusted, Anomaly.NEEDS_NO_FILTER, () -> {
             try (HintReader hint = files.openHint()) {
                 KeyFilter unused = hint.filter();
@@ -74,20 +73,21 @@ final class HintInspector {
         }
     }
 
-    /** As it binds itself: the entries up to where it stops making sense. */
-    private void readWhatCanBe() {
+    /** Reads the entries up to the damage, going by the hint's own header. Returns whether it reached the end. */
+    private boolean readWhatCanBe() {
         HintHeader header = header();
         ListedSegment listed = files.listed();
         if (header == null || (listed != null && header.segmentId() != listed.id())) {
-            return;
+            return false;
         }
         try (HintReader hint = HintReader.openAlone(files.directory(), files.hint())) {
             HintWalk walk = hint.walk(0);
             for (HintCursor entry = walk.next(); entry != null; entry = walk.next()) {
                 entries.add(entry);
             }
+            return true;
         } catch (BadHintException e) {
-            return; // told already: these are the entries before it
+            return false; // already reported
         }
     }
 
@@ -103,15 +103,18 @@ final class HintInspector {
             boolean trusted, boolean filterTrusted, boolean indexTrusted, HintFindings.@Nullable Share share)
             throws IOException {
         HintHeader header = header();
+        Records read = entries.ofHint();
         return new HintFindings(
                 files.hint(),
+                files.directory().path().resolve(files.hint()).toString(),
                 length(),
                 segment(header),
                 trusted,
                 filterTrusted,
                 indexTrusted,
                 header,
-                entries.ofHint(),
+                entriesComplete || read.count() > 0 ? read : null,
+                entriesComplete,
                 share,
                 List.copyOf(anomalies));
     }

@@ -1,84 +1,151 @@
 package io.stave.cli.inspect;
 
+import io.stave.cli.common.Inspection;
+import io.stave.cli.terminal.ExitCode;
 import io.stave.cli.terminal.Progress;
 import io.stave.cli.terminal.ReportPrinter;
 import io.stave.cli.terminal.Style;
 import io.stave.cli.terminal.Terminal;
+import io.stave.cli.terminal.Text;
 import io.stave.cli.terminal.Units;
+import io.stave.engine.format.hint.HintFile;
 import io.stave.engine.format.hint.HintHeader;
-import io.stave.engine.format.segment.SegmentNames;
 import java.io.IOException;
+import java.nio.file.Files;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Locale;
 import picocli.CommandLine.Command;
+import picocli.CommandLine.Parameters;
 
-/** {@code stave hint show}: what a hint says, and whether it is believed. */
+/** {@code stave hint show}: describes hints and says whether they are valid. */
 @Command(
         name = "show",
         header = "Show what a hint contains, and whether it is valid.",
         description = {
             "",
             "Shows the header, the number and kinds of entries, the lengths of keys and records, and how"
-                    + " much of the segment is live. If the hint is not valid: where it is wrong, what was expected"
-                    + " and found, and what to do. Exits with 3 if the hint is damaged."
-                    + " A file outside a store can be shown, too.",
+                    + " much of the segment is live. For a damaged hint it shows the offset, what was expected"
+                    + " and found, and what to do, and exits with 3. Files outside a store can be shown too."
+                    + " For a directory or several arguments, --json prints an array named 'hints'.",
             ""
         },
         footer = {
             "",
             "Examples:",
-            "  stave hint show copied.hint",
             "  stave hint show my-store 7",
-            "  stave hint show my-store/0000000000000007.hint",
+            "  stave hint show my-store/0000000000000007.hint copied.hint",
+            "  stave hint show hints/damaged",
             "  stave hint show --json my-store 7 | jq .trusted"
         })
-public final class HintShowCommand extends OneSegment<HintFindings> {
+public final class HintShowCommand extends Inspection<HintShowCommand.Hints> {
 
-    /** Writes to a terminal. */
+    @Parameters(index = "1..*", paramLabel = "SEGMENT", description = Target.MORE)
+    private List<String> more = new ArrayList<>();
+
+    /** The findings for each hint, in the order of the arguments. */
+    public record Hints(List<HintFindings> hints) implements HasAnomalies {
+        @Override
+        public List<Anomaly> anomalies() {
+            return hints.stream().flatMap(hint -> hint.anomalies().stream()).toList();
+        }
+    }
+
+    /** Whether the arguments name exactly one hint. The shape of the JSON must not depend on a directory's content. */
+    private boolean single;
+
+    /** Creates the command, which writes to the given terminal. */
     public HintShowCommand(Terminal terminal) {
         super(terminal);
     }
 
     @Override
-    HintFindings find(SegmentFiles files, Progress progress) throws IOException {
-        return new HintInspector(files).find(share(files, progress));
+    protected Hints find(Progress progress) throws IOException {
+        List<Target> targets = Target.resolve(path(), more, HintFile.SUFFIX);
+        single = targets.size() == 1 && (targets.get(0).segment() != null || Files.isRegularFile(path()));
+        LiveShares shares = new LiveShares(progress);
+        SegmentFiles.Look<HintFindings> inspect = files -> {
+            HintFindings.Share share = shares.of(files);
+            progress.begin("reading " + files.hint());
+            return new HintInspector(files).find(share);
+        };
+        List<HintFindings> found = new ArrayList<>();
+        for (Target target : targets) {
+            if (target.standalone()) {
+                found.add(SegmentFiles.alone(target.path(), inspect));
+                continue;
+            }
+            try (StoreView view = StoreView.open(target.path())) {
+                String name = target.segment();
+                if (name != null) {
+                    found.add(view.find(view.segment(name), inspect));
+                    continue;
+                }
+                view.forEach((segment, file) -> {
+                    HintFindings hint = inspect.at(new SegmentFiles(view.directory(), segment));
+                    if (segment.isSealed() && (hint.anomalies().isEmpty() || view.listedStill(segment.id()))) {
+                        found.add(hint);
+                    }
+                });
+            }
+        }
+        return new Hints(found);
     }
 
     @Override
-    protected void show(HintFindings found, ReportPrinter printer) {
-        printer.heading(found.file());
-        printer.line("verdict", verdict(found, printer.style()));
-        printer.line("segment", segment(found.segment()));
-        header(found, printer);
-        show("entries", found.entries(), found.share(), found.segment(), printer);
-        found.showAnomalies(printer);
+    protected Record document(Hints found) {
+        return single ? found.hints().get(0) : found;
+    }
+
+    @Override
+    protected void show(Hints found, ReportPrinter printer) {
+        for (HintFindings hint : found.hints()) {
+            printer.heading(Text.safe(single ? hint.file() : hint.path()));
+            printer.line("verdict", verdict(hint, printer.style()));
+            printer.line("segment", segment(hint.segment()));
+            header(hint, printer);
+            Records entries = hint.entries();
+            if (entries == null) {
+                printer.line("entries", "unknown");
+            } else {
+                entries.show("entries", hint.entriesComplete(), printer);
+                entries.showUsage(hint.share(), hint.segment(), printer);
+            }
+            hint.showAnomalies(printer);
+        }
+        if (!single) {
+            long damaged = found.hints().stream()
+                    .filter(hint -> hint.exitCode() != ExitCode.OK)
+                    .count();
+            printer.heading(Units.counted(found.hints().size(), "hint") + ", " + Units.count(damaged) + " damaged");
+        }
     }
 
     private static String verdict(HintFindings found, Style style) {
         if (found.segment().isUnknown()) {
             return found.isSound()
-                    ? style.good(style.tick() + " every checksum verifies")
-                            + ": whether it is that of its segment only the store can tell"
+                    ? style.good(style.tick() + " checksums are valid") + ", but it was not compared with its segment"
                     : style.bad(style.cross() + " damaged");
         }
-        if (found.length() == 0) {
-            return style.dim("there is no such file");
+        if (found.isMissing()) {
+            return style.dim("no such file");
         }
         if (!found.trusted()) {
-            return style.bad(style.cross() + " not trusted") + ": an open would scan the segment instead";
+            return style.bad(style.cross() + " damaged") + ": recovery would scan the segment instead";
         }
         return found.isSound()
-                ? style.good(style.tick() + " trusted") + ": an open would read it instead of the segment"
-                : style.bad(style.cross() + " trusted in part") + ": its entries are good, its "
-                        + (found.filterTrusted() ? "index" : "filter") + " is not";
+                ? style.good(style.tick() + " valid") + ": recovery can read it instead of the segment"
+                : style.bad(style.cross() + " partly damaged") + ": the entries are valid, the "
+                        + (found.filterTrusted() ? "index" : "Bloom filter") + " is not";
     }
 
     private static String segment(HintFindings.SegmentRef segment) {
-        return segment.isUnknown()
-                ? "unknown: the file lies in no store"
-                : segment.file() + ", " + segment.state()
-                        + (segment.length() == 0
-                                ? ""
-                                : ", " + Units.bytes(segment.length()) + ", digest " + segment.digest());
+        if (segment.isUnknown()) {
+            return "unknown: the file is not in a store";
+        }
+        boolean sealed = segment.state().equals("sealed");
+        return segment.id() + ", " + segment.state()
+                + (sealed ? ", " + Units.bytes(segment.length()) + ", digest " + segment.digest() : "");
     }
 
     private static void header(HintFindings found, ReportPrinter printer) {
@@ -88,20 +155,19 @@ public final class HintShowCommand extends OneSegment<HintFindings> {
         }
         printer.line(
                 "header",
-                "format " + header.version() + ", store " + header.storeId() + ", segment "
-                        + SegmentNames.number(header.segmentId()));
+                "format " + header.version() + ", store " + header.storeId() + ", segment " + header.segmentId());
         printer.line(
-                "made for",
+                "built for",
                 "a segment of " + Units.count(header.segmentLength()) + " bytes with digest "
                         + String.format("%016x", header.segmentDigest()));
         printer.line(
                 "size",
-                Units.bytes(found.length()) + ", of which filter " + Units.bytes(header.filterBytes())
+                Units.bytes(found.length()) + ", including a Bloom filter of " + Units.bytes(header.filterBytes())
                         + (header.entries() == 0
                                 ? ""
                                 : String.format(
                                         Locale.ROOT,
-                                        " (%.1f bits a key)",
+                                        " (%.1f bits per key)",
                                         8.0 * header.filterBytes() / header.entries())));
     }
 }

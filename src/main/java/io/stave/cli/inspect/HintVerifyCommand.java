@@ -9,11 +9,18 @@ import picocli.CommandLine.Command;
         header = "Verify hints against their segments.",
         description = {
             "",
-            "Checks one hint, or all: its checksums, its filter, and each entry against the segment."
-                    + " Exits with 3 if a hint is damaged; a missing hint is not damage.",
+            "Checks the checksums, the Bloom filter and the index of each hint, and compares every entry with the"
+                    + " segment. A file outside a store has no segment to compare with, so only its structure and checksums"
+                    + " are checked. Exits with 3 if a hint is damaged; a missing hint is not damage.",
             ""
         },
-        footer = {"", "Examples:", "  stave hint verify my-store", "  stave hint verify --json my-store 7"})
+        footer = {
+            "",
+            "Examples:",
+            "  stave hint verify my-store",
+            "  stave hint verify --json my-store 7 8",
+            "  stave hint verify copied.hint hints/damaged"
+        })
 public final class HintVerifyCommand extends PartVerifyCommand {
 
     /** Writes to a terminal. */

@@ -12,7 +12,6 @@ import io.stave.cli.terminal.Table;
 import io.stave.cli.terminal.Terminal;
 import io.stave.cli.terminal.Text;
 import io.stave.cli.terminal.Units;
-import io.stave.engine.format.segment.SegmentNames;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.Comparator;
@@ -152,13 +151,13 @@ public final class InfoCommand extends Inspection<StoreFindings> {
                                 .reversed())
                         .limit(MOST_ROWS)
                         .toList();
-        Table table = new Table("segment", "live and garbage", ">bytes", ">live", "state", "hint");
+        Table table = new Table(">segment", "live and garbage", ">bytes", ">live", "state", "hint");
         long scale =
                 segments.stream().mapToLong(StoreFindings.Segment::bytes).max().orElse(1);
         for (StoreFindings.Segment segment : rows) {
             long dead = segment.dead() + segment.tombstones();
             table.row(
-                    SegmentNames.number(segment.id()),
+                    Long.toString(segment.id()),
                     Bars.parts(segment.live(), dead, scale, BAR, style),
                     Units.bytes(segment.bytes()),
                     Units.percent(segment.live(), segment.live() + dead),
@@ -197,7 +196,7 @@ public final class InfoCommand extends Inspection<StoreFindings> {
             return;
         }
         printer.heading("biggest entries");
-        Table table = new Table("key", ">key", ">value", "segment");
+        Table table = new Table("key", ">key", ">value", "segment file");
         for (StoreFindings.Big big : biggest) {
             table.row(
                     Text.shorten(big.key(), MOST_KEY, printer.style()),

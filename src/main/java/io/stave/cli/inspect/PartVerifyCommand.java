@@ -1,12 +1,15 @@
 package io.stave.cli.inspect;
 
 import io.stave.cli.common.Inspection;
+import io.stave.cli.common.StorePaths;
 import io.stave.cli.inspect.Verification.HintState;
 import io.stave.cli.terminal.Progress;
 import io.stave.cli.terminal.ReportPrinter;
 import io.stave.cli.terminal.Terminal;
+import io.stave.engine.format.hint.HintFile;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Parameters;
@@ -14,8 +17,8 @@ import picocli.CommandLine.Parameters;
 /** A command that verifies the segments of a store or their hints, all of them or those of one segment. */
 abstract class PartVerifyCommand extends Inspection<Verification> {
 
-    @Parameters(index = "1", arity = "0..1", paramLabel = "SEGMENT", description = SEGMENT)
-    private @Nullable String segment;
+    @Parameters(index = "1..*", paramLabel = "SEGMENT", description = Target.MORE)
+    private List<String> more = new ArrayList<>();
 
     private final boolean segments;
 
@@ -27,40 +30,54 @@ abstract class PartVerifyCommand extends Inspection<Verification> {
 
     @Override
     protected final Verification find(Progress progress) throws IOException {
-        Path file = fileAlone(segment);
-        if (file != null) {
-            progress.begin("verifying " + file);
-            return SegmentFiles.alone(file, alone -> segments ? verifySegment(alone) : verifyHint(alone));
+        List<Verification> parts = new ArrayList<>();
+        List<Path> directories = new ArrayList<>();
+        for (Target target : Target.resolve(path(), more, segments ? ".seg" : HintFile.SUFFIX)) {
+            parts.add(verify(target, progress));
+            directories.add(target.standalone() ? StorePaths.directoryOf(target.path()) : target.path());
         }
-        String name = segmentName(segment);
-        try (StoreView view = StoreView.open(store())) {
-            progress.begin(segments ? "verifying segments" : "verifying hints");
-            return new StoreCheck(view, segments, !segments, progress).run(name);
+        return parts.size() == 1 ? parts.get(0) : Verification.combine(parts, directories);
+    }
+
+    private Verification verify(Target target, Progress progress) throws IOException {
+        progress.begin("verifying " + target.path());
+        if (target.standalone()) {
+            return SegmentFiles.alone(target.path(), file -> segments ? verifySegment(file) : verifyHint(file));
+        }
+        try (StoreView view = StoreView.open(target.path())) {
+            return new StoreCheck(view, segments, !segments, progress).run(target.segment());
         }
     }
 
     private static Verification verifySegment(SegmentFiles file) throws IOException {
         SegmentFindings found = SegmentInspector.inspect(file, record -> {}, null);
         boolean sound = found.anomalies().isEmpty();
-        return verification(file, found.segment(), found.verifiedTo(), found.records(), sound, null, found);
+        return verification(
+                file,
+                found.segment(),
+                found.verifiedTo(),
+                sound ? found.records().count() : null,
+                sound,
+                null,
+                found);
     }
 
     private static Verification verifyHint(SegmentFiles file) throws IOException {
         HintFindings found = new HintInspector(file).find(null);
         HintState state = found.isSound() ? HintState.NOT_COMPARED : HintState.REJECTED;
-        return verification(file, found.segment(), found.length(), found.entries(), null, state, found);
+        return verification(file, found.segment(), found.length(), found.entryCount(), null, state, found);
     }
 
     private static Verification verification(
             SegmentFiles file,
             HintFindings.SegmentRef segment,
             long length,
-            Records records,
+            @Nullable Long records,
             @Nullable Boolean verified,
             @Nullable HintState hint,
             HasAnomalies found) {
         Verification.Checked checked = new Verification.Checked(
-                segment.id(), file.segment(), segment.state(), length, records.count(), verified, hint);
+                segment.id(), file.segment(), segment.state(), length, records, verified, hint);
         String path = file.directory().path().resolve(file.segment()).toString();
         return new Verification(path, 0, List.of(checked), null, null, found.anomalies());
     }

@@ -2,7 +2,9 @@ package io.stave.cli.inspect;
 
 import io.stave.cli.common.Json.OmitIfNull;
 import io.stave.cli.inspect.Histogram.Bucket;
+import io.stave.cli.terminal.Bars;
 import io.stave.cli.terminal.ReportPrinter;
+import io.stave.cli.terminal.Style;
 import io.stave.cli.terminal.Units;
 import io.stave.engine.format.hint.HintCursor;
 import io.stave.engine.format.segment.RecordCursor;
@@ -31,8 +33,14 @@ public record Records(
         @OmitIfNull @Nullable List<Bucket> recordLengths,
         @OmitIfNull @Nullable List<Bucket> valueLengths) {
 
-    /** Says how many there are, and of which kinds and versions. */
-    void show(String name, ReportPrinter printer) {
+    private static final int BAR = 40;
+
+    /** Prints the counts. If damage cut the reading short, the total is unknown. */
+    void show(String name, boolean complete, ReportPrinter printer) {
+        if (!complete) {
+            printer.line(name, "unknown" + (count == 0 ? "" : "; " + Units.count(count) + " are readable"));
+            return;
+        }
         printer.line(
                 name,
                 Units.count(count) + ": " + Units.counted(puts, "put") + ", " + Units.counted(tombstones, "tombstone")
@@ -46,7 +54,30 @@ public record Records(
         }
     }
 
-    /** Is given one record after the other. */
+    /** Prints the live share of the segment, and the length histograms. */
+    void showUsage(HintFindings.@Nullable Share share, HintFindings.SegmentRef segment, ReportPrinter printer) {
+        Style style = printer.style();
+        if (share == null) {
+            String why = segment.isUnknown() ? "the file is not in a store" : "the store cannot be opened";
+            printer.line("live share", style.dim("unknown: " + why));
+        } else {
+            long dead = share.deadBytes() + share.tombstoneBytes();
+            long all = share.liveBytes() + dead;
+            printer.line(
+                    "live share",
+                    Bars.parts(share.liveBytes(), dead, Math.max(1, all), BAR, style) + " "
+                            + Units.percent(share.liveBytes(), all));
+            printer.line(
+                    "",
+                    Units.bytes(share.liveBytes()) + " live, " + Units.bytes(share.deadBytes()) + " garbage, "
+                            + Units.bytes(share.tombstoneBytes()) + " tombstones");
+        }
+        Histogram.show("key lengths", keyLengths, printer);
+        Histogram.show("record lengths", recordLengths, printer);
+        Histogram.show("value lengths", valueLengths, printer);
+    }
+
+    /** Accumulates the statistics, one record at a time. */
     static final class Counter {
         private final Histogram keyLengths = Histogram.ofLengths();
         private final Histogram recordLengths = Histogram.ofLengths();

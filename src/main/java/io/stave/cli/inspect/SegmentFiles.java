@@ -1,5 +1,6 @@
 package io.stave.cli.inspect;
 
+import io.stave.cli.common.StorePaths;
 import io.stave.engine.format.hint.BadHintException;
 import io.stave.engine.format.hint.HintFile;
 import io.stave.engine.format.hint.HintReader;
@@ -9,7 +10,6 @@ import io.stave.engine.io.ReadOnlyDirectory;
 import io.stave.engine.io.StoreDirectory;
 import java.io.IOException;
 import java.nio.file.Path;
-import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -37,9 +37,8 @@ record SegmentFiles(StoreDirectory directory, @Nullable ListedSegment listed, St
 
     /** Looks at a file that lies in no store. */
     static <R> R alone(Path file, Look<R> look) throws IOException {
-        Path path = file.toAbsolutePath();
-        String name = String.valueOf(path.getFileName());
-        try (StoreDirectory directory = ReadOnlyDirectory.open(Objects.requireNonNull(path.getParent()))) {
+        String name = String.valueOf(file.getFileName());
+        try (StoreDirectory directory = ReadOnlyDirectory.open(StorePaths.directoryOf(file))) {
             return look.at(new SegmentFiles(directory, null, name, name));
         }
     }

@@ -5,7 +5,6 @@ import io.stave.cli.terminal.ReportPrinter;
 import io.stave.cli.terminal.Style;
 import io.stave.cli.terminal.Terminal;
 import io.stave.cli.terminal.Units;
-import io.stave.engine.format.segment.SegmentNames;
 import java.io.IOException;
 import picocli.CommandLine.Command;
 
@@ -35,7 +34,7 @@ public final class SegmentShowCommand extends OneSegment<SegmentFindings> {
 
     @Override
     SegmentFindings find(SegmentFiles files, Progress progress) throws IOException {
-        return SegmentInspector.inspect(files, record -> {}, share(files, progress));
+        return SegmentInspector.inspect(files, record -> {}, new LiveShares(progress).of(files));
     }
 
     @Override
@@ -51,18 +50,18 @@ public final class SegmentShowCommand extends OneSegment<SegmentFindings> {
         if (header != null) {
             printer.line(
                     "header",
-                    "store " + header.storeId() + ", segment " + SegmentNames.number(header.segmentId())
+                    "store " + header.storeId() + ", segment " + header.segmentId()
                             + (header.predecessorId() == 0
                                     ? ""
                                     : header.predecessorLength() == 0
-                                            ? ", created ahead, to follow segment "
-                                                    + SegmentNames.number(header.predecessorId())
-                                            : ", follows segment " + SegmentNames.number(header.predecessorId())
+                                            ? ", created ahead, to follow segment " + header.predecessorId()
+                                            : ", follows segment " + header.predecessorId()
                                                     + " from its byte "
                                                     + Units.count(header.predecessorLength())));
         }
         printer.line("digest", found.digest());
-        show("records", found.records(), found.share(), found.segment(), printer);
+        found.records().show("records", found.anomalies().stream().noneMatch(Anomaly::isCorruption), printer);
+        found.records().showUsage(found.share(), found.segment(), printer);
         found.showAnomalies(printer);
     }
 

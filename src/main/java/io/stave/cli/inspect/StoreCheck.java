@@ -1,6 +1,7 @@
 package io.stave.cli.inspect;
 
 import io.stave.cli.common.ByteForm;
+import io.stave.cli.terminal.ExitCode;
 import io.stave.cli.terminal.Progress;
 import io.stave.engine.format.manifest.ListedSegment;
 import io.stave.engine.io.ReadableFile;
@@ -58,7 +59,7 @@ final class StoreCheck {
         String state = segment.isSealed() ? "sealed" : "active";
         if (file == null) {
             anomalies.add(Anomaly.missing(segment));
-            checked.add(new Verification.Checked(segment.id(), files.segment(), state, 0, 0, false, null));
+            checked.add(new Verification.Checked(segment.id(), files.segment(), state, 0, null, false, null));
             return;
         }
         int before = anomalies.size();
@@ -80,11 +81,15 @@ final class StoreCheck {
                 file.name(),
                 state,
                 found == null ? segment.length() : found.verifiedTo(),
-                found == null ? hint.entries().count() : found.records().count(),
+                found == null ? hint.entryCount() : recordCount(found),
                 found == null ? null : sound,
                 hintState));
         done += file.length();
         progress.at(done, total());
+    }
+
+    private static @Nullable Long recordCount(SegmentFindings found) {
+        return found.exitCode() == ExitCode.OK ? found.records().count() : null;
     }
 
     private long total() {
@@ -96,7 +101,7 @@ final class StoreCheck {
     private Verification.HintState hint(SegmentFiles files, HintFindings hint, ReadableFile file, boolean sound)
             throws IOException {
         anomalies.addAll(hint.anomalies());
-        if (hint.length() == 0) {
+        if (hint.isMissing()) {
             return Verification.HintState.MISSING;
         }
         if (!hint.isSound()) {
@@ -107,7 +112,7 @@ final class StoreCheck {
         }
         HintDiff.Result diff = new HintDiff(files, view.manifest(), ByteForm.AUTO, 1).compare(file);
         if (diff.differing() > 0) {
-            anomalies.add(Anomaly.different(hint.file(), diff));
+            anomalies.add(Anomaly.different(files, diff));
             return Verification.HintState.DIFFERENT;
         }
         if (!diff.anomalies().isEmpty()) {

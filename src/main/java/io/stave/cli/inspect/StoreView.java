@@ -154,10 +154,9 @@ public final class StoreView implements AutoCloseable {
     }
 
     private String range() {
-        String first = SegmentNames.number(manifest.segments().get(0).id());
-        String last = SegmentNames.number(
-                manifest.segments().get(manifest.segments().size() - 1).id());
-        return first.equals(last) ? "segment " + first : manifest.segments().size() + " from " + first + " to " + last;
+        long first = manifest.segments().get(0).id();
+        long last = manifest.segments().get(manifest.segments().size() - 1).id();
+        return first == last ? "segment " + first : manifest.segments().size() + " from " + first + " to " + last;
     }
 
     private static long id(String name) {
@@ -167,9 +166,8 @@ public final class StoreView implements AutoCloseable {
         } catch (NumberFormatException e) {
             throw new CommandException(
                     ExitCode.USAGE,
-                    "a segment is named by its number, like " + SegmentNames.number(7)
-                            + " or, in decimal digits, 7, or by its file, like " + SegmentNames.segment(7) + " or "
-                            + HintFile.name(7) + ", and not " + name);
+                    "expected a segment id as 'stave info' shows it, such as 7, or a file name such as "
+                            + HintFile.name(7) + ", got '" + name + "'");
         }
     }
 

@@ -6,6 +6,8 @@ import io.stave.cli.terminal.Style;
 import io.stave.cli.terminal.Table;
 import io.stave.cli.terminal.Text;
 import io.stave.cli.terminal.Units;
+import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -34,6 +36,7 @@ public record Verification(
     /**
      * A segment, and its hint.
      *
+     * @param records the number of records, or of hint entries; null if they cannot all be read
      * @param verified whether every record verifies; null if that was not asked for
      * @param hint what came out for the hint; null if that was not asked for
      */
@@ -42,9 +45,18 @@ public record Verification(
             String file,
             String state,
             long length,
-            long records,
+            @Nullable Long records,
             @Nullable Boolean verified,
-            @Nullable HintState hint) {}
+            @Nullable HintState hint) {
+
+        private boolean isStandalone() {
+            return state.equals(HintFindings.SegmentRef.UNKNOWN);
+        }
+
+        private Checked in(Path directory) {
+            return new Checked(id, directory.resolve(file).toString(), state, length, records, verified, hint);
+        }
+    }
 
     /** What came out for a hint. */
     public enum HintState {
@@ -70,19 +82,53 @@ public record Verification(
      */
     public record Keydir(String source, long keys, long expected, long wrong) {}
 
-    /** Shows it as a table, and what is wrong in full. */
+    /**
+     * Combines the results for several targets. File names become relative to the common parent directory.
+     *
+     * @param directories the directory of each part
+     */
+    static Verification combine(List<Verification> parts, List<Path> directories) {
+        boolean mixed = directories.stream().map(Path::isAbsolute).distinct().count() > 1;
+        List<Path> paths = directories.stream()
+                .map(path -> (mixed ? path.toAbsolutePath() : path).normalize())
+                .toList();
+        Path common = paths.get(0);
+        while (common != null && !isParentOfAll(common, paths)) {
+            common = common.getParent();
+        }
+        List<Checked> segments = new ArrayList<>();
+        List<Anomaly> anomalies = new ArrayList<>();
+        for (int i = 0; i < parts.size(); i++) {
+            Path directory = common == null ? paths.get(i) : common.relativize(paths.get(i));
+            parts.get(i).segments.forEach(checked -> segments.add(checked.in(directory)));
+            parts.get(i).anomalies.forEach(anomaly -> anomalies.add(anomaly.in(directory)));
+        }
+        long generation = paths.stream().distinct().count() == 1 ? parts.get(0).generation : 0;
+        String name = common == null || common.toString().isEmpty() ? "." : common.toString();
+        return new Verification(name, generation, segments, null, null, anomalies);
+    }
+
+    private static boolean isParentOfAll(Path parent, List<Path> paths) {
+        return paths.stream().allMatch(path -> path.startsWith(parent));
+    }
+
+    /** Prints a row per segment, then each anomaly in full. */
     void show(ReportPrinter printer) {
         Style style = printer.style();
         printer.heading("verified " + Text.safe(store));
-        Table table = new Table("segment", "state", ">bytes", ">records", "verdict");
+        Table table = new Table(">segment", "file", "state", ">bytes", ">records", "verdict");
         List<Checked> rows = interesting(segments);
         for (Checked checked : rows) {
+            // Nothing reads an active segment when only hints are verified.
+            boolean unread = checked.verified() == null && checked.hint() == null;
+            Long records = checked.records();
             table.row(
-                    checked.file(),
-                    checked.state(),
-                    Units.bytes(checked.length()),
-                    Units.count(checked.records()),
-                    verdict(checked, style));
+                    checked.id() == 0 ? style.none() : Long.toString(checked.id()),
+                    Text.safe(checked.file()),
+                    checked.isStandalone() ? "no store" : checked.state(),
+                    unread ? style.none() : Units.bytes(checked.length()),
+                    records == null ? "unknown" : Units.count(records),
+                    unread ? style.dim("no hint yet") : verdict(checked, style));
         }
         printer.table(table);
         int more = segments.size() - rows.size();
@@ -99,7 +145,16 @@ public record Verification(
                     + (keydir.source().equals("KEYDIR") ? "the file KEYDIR" : "the hints"));
         }
         BlobFindings.lines(blobs, style).forEach(line -> printer.line("blobs " + line));
-        if (anomalies.isEmpty()) {
+        Checked uncompared = segments.stream()
+                .filter(checked -> checked.isStandalone() && !isDamaged(checked))
+                .findFirst()
+                .orElse(null);
+        if (uncompared != null) {
+            printer.line(
+                    uncompared.hint() == null
+                            ? "a segment outside a store cannot be compared with its MANIFEST: it may be incomplete"
+                            : "a hint outside a store cannot be compared with its segment: it may not match");
+        } else if (anomalies.isEmpty()) {
             printer.line(style.good(style.tick() + " no damage found"));
         }
         showAnomalies(printer);
@@ -111,9 +166,16 @@ public record Verification(
             return all;
         }
         return all.stream()
-                .sorted(Comparator.comparing(Verification::isSound))
+                .sorted(Comparator.comparing((Checked checked) -> !isDamaged(checked))
+                        .thenComparing(Verification::isSound))
                 .limit(MOST_ROWS)
                 .toList();
+    }
+
+    private static boolean isDamaged(Checked checked) {
+        return Boolean.FALSE.equals(checked.verified())
+                || checked.hint() == HintState.REJECTED
+                || checked.hint() == HintState.DIFFERENT;
     }
 
     private static boolean isSound(Checked checked) {
@@ -136,11 +198,11 @@ public record Verification(
             return "";
         }
         return switch (hint) {
-            case GOOD -> style.good("hint agrees");
+            case GOOD -> style.good("hint matches");
             case MISSING -> style.dim("no hint");
-            case REJECTED -> style.bad("hint not trusted");
+            case REJECTED -> style.bad("hint damaged");
             case DIFFERENT -> style.bad("hint differs");
-            case NOT_COMPARED -> style.dim("hint verifies");
+            case NOT_COMPARED -> style.dim("hint checksums valid, not compared");
         };
     }
 }

@@ -7,7 +7,6 @@ import io.stave.cli.inspect.Anomaly;
 import io.stave.cli.inspect.Histogram;
 import io.stave.cli.inspect.StoreFindings;
 import io.stave.cli.terminal.Units;
-import io.stave.engine.format.segment.SegmentNames;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.InputStream;
@@ -201,7 +200,7 @@ final class HtmlReport {
             long garbage = segment.dead() - segment.expired();
             long all = segment.live() + segment.dead() + segment.tombstones();
             page.raw("<tr>")
-                    .cell("n", SegmentNames.number(segment.id()))
+                    .cell("n", Long.toString(segment.id()))
                     .bar(parts(segment.live(), garbage, segment.expired(), segment.tombstones(), scale))
                     .cell("n", Units.bytes(segment.bytes()))
                     .cell("n", Units.percent(segment.live(), all))

@@ -236,7 +236,7 @@ final class Summary {
         }
         SegmentStats segment = segments.get(row);
         long live = segment.liveBytes();
-        return Text.right(Long.toHexString(segment.id()), 4) + " "
+        return Text.right(Long.toString(segment.id()), 4) + " "
                 + Bars.parts(live, garbage(segment), scale, SEGMENT_BAR, style)
                 + Text.right(Units.bytes(segment.length()), 10)
                 + style.dim(Text.right(Units.percent(live, live + garbage(segment)), 6));

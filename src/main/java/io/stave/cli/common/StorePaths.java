@@ -1,0 +1,78 @@
+package io.stave.cli.common;
+
+import io.stave.engine.format.manifest.ManifestFile;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.file.FileVisitOption;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Objects;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
+
+/** Classifies a path from the command line: a store, a file of a store, a standalone file, or a server's directory. */
+public final class StorePaths {
+
+    /** Where a single server, a cluster node and each of its shards keep their keys. */
+    private static final Pattern SERVER_STORE = Pattern.compile("store|cluster/(shards/\\d+/)?data");
+
+    /** Deep enough to reach the store of each shard of a cluster node. */
+    private static final int MAX_STORE_DEPTH = 4;
+
+    private StorePaths() {}
+
+    /** Whether a directory is a store. One that has lost its MANIFEST counts, so that the loss is reported. */
+    public static boolean isStore(Path directory) throws IOException {
+        if (Files.exists(directory.resolve(ManifestFile.NAME))) {
+            return true;
+        }
+        try (var names = Files.newDirectoryStream(directory, "*.seg")) {
+            return names.iterator().hasNext();
+        }
+    }
+
+    /** Whether the path is a file that is named like a segment or a hint. */
+    public static boolean isStoreFile(Path path) {
+        Path name = path.getFileName();
+        return name != null && name.toString().matches("[0-9a-f]{16}\\.(seg|hint)") && Files.isRegularFile(path);
+    }
+
+    /** Whether the path is a file that is not part of a store, such as a hint copied from another machine. */
+    public static boolean isStandaloneFile(Path path) {
+        return Files.isRegularFile(path)
+                && !(isStoreFile(path) && Files.exists(path.resolveSibling(ManifestFile.NAME)));
+    }
+
+    /** Returns the directory of a file, relative if the file's path is. */
+    public static Path directoryOf(Path file) {
+        return Objects.requireNonNullElse(file.getParent(), Path.of(""));
+    }
+
+    /** Explains why a directory is not a store, and names the stores inside it if it belongs to a server. */
+    public static String notAStore(Path directory) {
+        List<String> stores = serverStores(directory);
+        if (stores.isEmpty()) {
+            return directory + " is not a store: it has no MANIFEST and no segments";
+        }
+        return directory + " is the data directory of a server, not a store; its "
+                + (stores.size() == 1 ? "store is " : "stores are ") + String.join(", ", stores);
+    }
+
+    private static List<String> serverStores(Path directory) {
+        if (Stream.of("store", "cluster").noneMatch(name -> Files.isDirectory(directory.resolve(name)))) {
+            return List.of();
+        }
+        try (Stream<Path> paths = Files.walk(directory, MAX_STORE_DEPTH, FileVisitOption.FOLLOW_LINKS)) {
+            return paths.filter(path -> SERVER_STORE
+                            .matcher(directory.relativize(path).toString().replace('\\', '/'))
+                            .matches())
+                    .filter(path -> Files.exists(path.resolve(ManifestFile.NAME)))
+                    .map(Path::toString)
+                    .sorted()
+                    .toList();
+        } catch (IOException | UncheckedIOException e) {
+            return List.of(); // the general explanation still applies
+        }
+    }
+}

@@ -1,0 +1,153 @@
+package io.stave.cli.inspect;
+
+import io.stave.Stave;
+import io.stave.cli.common.BytesOptions;
+import io.stave.cli.common.Inspection;
+import io.stave.cli.inspect.KeyFindings.Lookup;
+import io.stave.cli.inspect.KeyFindings.Match;
+import io.stave.cli.inspect.KeyFindings.Source;
+import io.stave.cli.inspect.KeyFindings.Status;
+import io.stave.cli.terminal.Progress;
+import io.stave.cli.terminal.ReportPrinter;
+import io.stave.cli.terminal.Style;
+import io.stave.cli.terminal.Table;
+import io.stave.cli.terminal.Terminal;
+import io.stave.cli.terminal.Text;
+import io.stave.cli.terminal.Units;
+import java.io.IOException;
+import java.time.Instant;
+import java.util.List;
+import java.util.Locale;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+
+/** {@code stave hint find}: shows which hints hold a key, and which of its records wins. */
+@Command(
+        name = "find",
+        header = "Show which hints hold a key, and which record wins.",
+        description = {
+            "",
+            "Asks the Bloom filter of every hint, and looks the key up in the index of those that may contain"
+                    + " it. Segments without a usable hint, such as the active one, are scanned. The record with the"
+                    + " highest version wins. Does not load the keydir and takes no lock. Exits with 1 if the key is"
+                    + " absent, deleted or expired, and with 3 if the lookup comes across damage.",
+            ""
+        },
+        footer = {
+            "",
+            "Examples:",
+            "  stave hint find my-store user/42",
+            "  stave hint find --json my-store user/42 | jq .winner.segment"
+        })
+public final class HintFindCommand extends Inspection<KeyFindings> {
+
+    private static final int MAX_ROWS = 24;
+    private static final int MAX_KEY_WIDTH = 72;
+
+    @Parameters(index = "1", paramLabel = "KEY", description = "The key: text, or '0x' and hexadecimal digits.")
+    private @Nullable String key;
+
+    @Mixin
+    private final BytesOptions bytes = new BytesOptions();
+
+    @Option(
+            names = "--all",
+            description = "List every segment. By default, a store with more than 24 omits those whose filter"
+                    + " excludes the key.")
+    private boolean all;
+
+    /** Creates the command, which writes to the given terminal. */
+    public HintFindCommand(Terminal terminal) {
+        super(terminal);
+    }
+
+    @Override
+    protected KeyFindings find(Progress progress) throws IOException {
+        refuseFileAlone(null);
+        byte[] parsed = Objects.requireNonNull(key(key, bytes.form()));
+        if (parsed.length == 0 || parsed.length > Stave.MAX_KEY_LENGTH) {
+            throw usage("a key must have 1 to " + Stave.MAX_KEY_LENGTH + " bytes, got " + parsed.length);
+        }
+        try (StoreView view = StoreView.open(store())) {
+            progress.begin("searching the hints");
+            return new KeyFinder(view.directory(), parsed, progress)
+                    .find(view.manifest(), bytes.form().show(parsed), Instant.now());
+        }
+    }
+
+    @Override
+    protected void show(KeyFindings found, ReportPrinter printer) {
+        Style style = printer.style();
+        printer.heading(Text.shorten(found.key(), MAX_KEY_WIDTH, style));
+        printer.line(verdict(found, style));
+        List<Lookup> rows = found.segments().stream()
+                .filter(lookup -> all || found.segments().size() <= MAX_ROWS || lookup.source() != Source.FILTER)
+                .toList();
+        printer.heading(Units.counted(found.segments().size(), "segment"));
+        Table table = new Table(">segment", "state", "filter", "read", ">offset", ">version", "record");
+        for (Lookup lookup : rows) {
+            Match match = lookup.match();
+            table.row(
+                    Long.toString(lookup.id()),
+                    lookup.state(),
+                    filter(lookup, style),
+                    lookup.source().name().toLowerCase(Locale.ROOT),
+                    match == null ? "" : Long.toString(match.offset()),
+                    match == null ? "" : Long.toString(match.version()),
+                    match == null ? noRecord(lookup, style) : record(match, found, style));
+        }
+        printer.table(table);
+        int omitted = found.segments().size() - rows.size();
+        if (omitted > 0) {
+            printer.line(style.dim(
+                    "the filters of " + Units.counted(omitted, "segment") + " exclude the key; --all lists them"));
+        }
+        found.showAnomalies(printer);
+    }
+
+    private static String verdict(KeyFindings found, Style style) {
+        Match winner = found.winner();
+        if (found.status() == Status.UNKNOWN) {
+            return style.bad(style.cross() + " unknown") + ": a segment that may hold the newest record is damaged";
+        }
+        if (winner == null) {
+            return style.bold("absent") + ": no segment has a record of this key";
+        }
+        String wins = "version " + winner.version() + " in segment " + winner.segment() + " wins";
+        return switch (found.status()) {
+            case DELETED -> style.bold("deleted") + ": " + wins + ", and is a tombstone";
+            case EXPIRED -> style.bold("expired") + ": " + wins + ", and expired at " + winner.expires();
+            default ->
+                style.good(style.tick() + " live") + ": " + wins
+                        + (winner.expires() == null ? "" : ", and expires at " + winner.expires());
+        };
+    }
+
+    private static String filter(Lookup lookup, Style style) {
+        return switch (lookup.filter()) {
+            case NO -> style.dim("no");
+            case MAYBE -> "maybe";
+            case DAMAGED -> style.bad("damaged");
+            case NONE -> style.dim("no hint");
+        };
+    }
+
+    private static String noRecord(Lookup lookup, Style style) {
+        if (!lookup.complete()) {
+            return style.bad("unknown");
+        }
+        return style.dim(lookup.filter() == KeyFindings.Filter.MAYBE ? "none (false positive)" : "none");
+    }
+
+    private static String record(Match match, KeyFindings found, Style style) {
+        String text = match.kind() + ", " + Units.bytes(match.length()) + ", ";
+        if (!match.equals(found.winner())) {
+            return style.dim(text + "superseded");
+        }
+        return text + style.bold(found.status() == Status.UNKNOWN ? "newest found" : "wins");
+    }
+}
