@@ -112,7 +112,7 @@ public record Anomaly(
     }
 
     private static String rebuild(SegmentFiles files, ListedSegment segment) {
-        return "run '" + rebuildCommand(files, segment.id()) + "', or leave it to a long-running writer";
+        return "run '" + rebuildCommand(files, segment.id()) + "'";
     }
 
     private static String rebuildCommand(SegmentFiles files, long segmentId) {
