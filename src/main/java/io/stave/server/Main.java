@@ -42,7 +42,7 @@ public final class Main {
     }
 
     /** Sets the logging defaults of a server, unless the operator has set them. */
-    public static void prepareLog(Properties system) {
+    static void prepareLog(Properties system) {
         system.putIfAbsent("java.util.logging.SimpleFormatter.format", LOG_FORMAT);
         // Without it Netty looks for a network card, and warns if a container has none; we have no use for the name.
         system.putIfAbsent("io.netty.machineId", "02:00:00:00:00:01");

@@ -3,6 +3,7 @@ package io.stave.server.cluster;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import com.alipay.sofa.jraft.entity.PeerId;
+import io.stave.engine.io.DurableFiles;
 import io.stave.engine.io.PowerCut;
 import io.stave.server.cluster.machine.SmallFile;
 import io.stave.server.cluster.node.ShardDirectories;
@@ -29,7 +30,7 @@ class NodeDurabilityTest {
 
     @Test
     void smallFile() throws IOException {
-        SmallFile.write(disk.at(root.resolve("run")), "number = 1");
+        DurableFiles.write(disk.at(root.resolve("run")), "number = 1");
         assertEquals(Map.of("number", "1"), SmallFile.read(root.resolve("run")));
         assertDurable();
     }

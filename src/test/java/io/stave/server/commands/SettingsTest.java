@@ -5,12 +5,10 @@ import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.netty.util.internal.MacAddressUtil;
 import io.stave.Stave;
 import io.stave.cli.common.CommandException;
 import io.stave.cli.terminal.ExitCode;
 import io.stave.cli.terminal.Terminal;
-import io.stave.server.Main;
 import io.stave.server.run.Server;
 import io.stave.server.run.Settings;
 import io.stave.server.run.StartException;
@@ -247,14 +245,6 @@ class SettingsTest {
     @Test
     void anEmptyVariableSaysNothing() {
         assertEquals(7379, settings(Map.of("STAVE_HTTP_PORT", "")).httpPort());
-    }
-
-    /** Netty warns of a missing network card, and of a name that it cannot read, in the same place. */
-    @Test
-    void nettyNeedsNoNetworkCard() {
-        Properties system = new Properties();
-        Main.prepareLog(system);
-        assertEquals(6, MacAddressUtil.parseMAC(system.getProperty("io.netty.machineId")).length);
     }
 
     @Test

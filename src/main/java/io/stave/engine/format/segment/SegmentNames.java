@@ -13,12 +13,7 @@ public final class SegmentNames {
 
     /** Returns the file name of a segment. */
     public static String segment(long id) {
-        return number(id) + SUFFIX;
-    }
-
-    /** Returns the number of a segment as its file name has it: 16 lower-case hexadecimal digits. */
-    public static String number(long id) {
-        return HexFormat.of().toHexDigits(id);
+        return HexFormat.of().toHexDigits(id) + SUFFIX;
     }
 
     /** Returns the id that a file name stands for; empty unless {@link #segment} gives exactly that name for it. */

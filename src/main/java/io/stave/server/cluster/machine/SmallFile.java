@@ -9,7 +9,8 @@ import java.nio.file.Path;
 import java.util.Properties;
 
 /**
- * A file of a few lines, as {@link Properties} have them, that is there whole after a crash: the old one or the new.
+ * Reads a file of a few lines in the format of {@link Properties}. Writers replace it through
+ * {@link DurableFiles#write}.
  */
 public final class SmallFile {
 
@@ -26,10 +27,5 @@ public final class SmallFile {
             }
         }
         return lines;
-    }
-
-    /** Replaces the file; the new one is on the disk when this returns. */
-    public static void write(Path file, String lines) throws IOException {
-        DurableFiles.write(file, lines);
     }
 }

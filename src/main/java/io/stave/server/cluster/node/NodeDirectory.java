@@ -1,7 +1,7 @@
 package io.stave.server.cluster.node;
 
 import com.alipay.sofa.jraft.entity.PeerId;
-import io.stave.server.cluster.machine.SmallFile;
+import io.stave.engine.io.DurableFiles;
 import java.io.IOException;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
@@ -75,7 +75,7 @@ public final class NodeDirectory {
     /** Notes that the node is to join again at its next start. */
     public static void forget(Path root) {
         try {
-            SmallFile.write(root.resolve(FORGOTTEN), "");
+            DurableFiles.write(root.resolve(FORGOTTEN), "");
         } catch (IOException e) {
             LOG.log(Level.WARNING, "the next start will have to find out again: " + e);
         }

@@ -1,7 +1,7 @@
 package io.stave.server.cluster.node;
 
 import com.alipay.sofa.jraft.entity.PeerId;
-import io.stave.server.cluster.machine.SmallFile;
+import io.stave.engine.io.DurableFiles;
 import java.io.IOException;
 import java.io.Reader;
 import java.nio.charset.StandardCharsets;
@@ -146,6 +146,6 @@ public record NodeFile(PeerId self, List<PeerId> members, String replaced, State
                         ? ""
                         : "epoch = " + epoch() + "\nlost = " + String.join(",", names(epochs.lost())) + "\nepochs = "
                                 + epochs.encode() + "\nled = " + epochs.led() + "\n");
-        SmallFile.write(directory.resolve(NAME), text);
+        DurableFiles.write(directory.resolve(NAME), text);
     }
 }

@@ -2,6 +2,7 @@ package io.stave.server.cluster.node;
 
 import com.google.protobuf.Struct;
 import com.google.protobuf.Value;
+import io.stave.engine.io.DurableFiles;
 import io.stave.server.cluster.machine.SmallFile;
 import io.stave.server.cluster.wire.Fields;
 import java.io.IOException;
@@ -201,7 +202,7 @@ public final class PeerMemory {
                     .append(encode(known))
                     .append('\n'));
             try {
-                SmallFile.write(file, lines.toString());
+                DurableFiles.write(file, lines.toString());
             } catch (IOException e) {
                 throw new UncheckedIOException(e);
             }

@@ -1,5 +1,6 @@
 package io.stave.server.cluster.node;
 
+import io.stave.engine.io.DurableFiles;
 import io.stave.server.cluster.machine.SmallFile;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -39,7 +40,7 @@ public record Run(long number, List<Long> ids) {
             Stream<Long> ids = Stream.concat(
                     Stream.of(ThreadLocalRandom.current().nextLong(1, Long.MAX_VALUE)), before.ids.stream());
             Run run = new Run(1 + before.number, ids.limit(KNOWN).toList());
-            SmallFile.write(file, "number = " + run.number + "\nids = " + run.idsAsText() + "\n");
+            DurableFiles.write(file, "number = " + run.number + "\nids = " + run.idsAsText() + "\n");
             return run;
         } catch (NumberFormatException e) {
             throw new IOException(file + " is damaged", e);

@@ -2,6 +2,7 @@ package io.stave.server.cluster.route;
 
 import com.alipay.sofa.jraft.util.Endpoint;
 import com.google.protobuf.ByteString;
+import io.stave.server.replica.codec.LengthPrefixed;
 import io.stave.server.service.Message;
 import io.stave.server.service.Namespace;
 import java.io.ByteArrayOutputStream;
@@ -163,18 +164,13 @@ public final class Messenger {
             for (Message message : messages) {
                 out.writeByte((message.onlyThere() ? ONLY_THERE : 0) | (message.sharded() ? SHARDED : 0));
                 out.writeUTF(message.namespace().name());
-                write(message.channel(), out);
-                write(message.text(), out);
+                LengthPrefixed.write(message.channel(), out);
+                LengthPrefixed.write(message.text(), out);
             }
         } catch (IOException e) {
             throw new UncheckedIOException("memory does not fail", e);
         }
         return ByteString.copyFrom(bytes.toByteArray());
-    }
-
-    private static void write(byte[] bytes, DataOutputStream out) throws IOException {
-        out.writeInt(bytes.length);
-        out.write(bytes);
     }
 
     static List<Message> decode(ByteString request) {

@@ -1,5 +1,6 @@
 package io.stave.server.redis.channels;
 
+import io.stave.server.replica.codec.LengthPrefixed;
 import io.stave.server.service.Message;
 import io.stave.server.service.Namespace;
 import java.io.ByteArrayInputStream;
@@ -40,10 +41,10 @@ public record Census(Kind kind, Message scope, byte @Nullable [] pattern, List<b
             out.writeUTF(scope.namespace().name());
             out.writeBoolean(pattern != null);
             if (pattern != null) {
-                write(pattern, out);
+                LengthPrefixed.write(pattern, out);
             }
             for (byte[] name : names) {
-                write(name, out);
+                LengthPrefixed.write(name, out);
             }
         } catch (IOException e) {
             throw new UncheckedIOException(e);
@@ -67,11 +68,6 @@ public record Census(Kind kind, Message scope, byte @Nullable [] pattern, List<b
         }
     }
 
-    private static void write(byte[] bytes, DataOutputStream out) throws IOException {
-        out.writeInt(bytes.length);
-        out.write(bytes);
-    }
-
     static byte[] encodeReply(Map<ByteBuffer, Integer> counts) {
         ByteBuffer reply = ByteBuffer.allocate(counts.keySet().stream()
                 .mapToInt(name -> 2 * Integer.BYTES + name.capacity())
@@ -84,8 +80,7 @@ public record Census(Kind kind, Message scope, byte @Nullable [] pattern, List<b
     /** Adds the counts in a peer's reply to a total. */
     static void addReply(byte[] reply, Map<ByteBuffer, Integer> total) {
         for (ByteBuffer in = ByteBuffer.wrap(reply); in.hasRemaining(); ) {
-            byte[] name = new byte[in.getInt()];
-            in.get(name);
+            byte[] name = LengthPrefixed.read(in);
             total.merge(ByteBuffer.wrap(name), in.getInt(), Integer::sum);
         }
     }

@@ -1,5 +1,6 @@
 package io.stave.server.redis.scripts;
 
+import io.stave.server.replica.codec.LengthPrefixed;
 import io.stave.server.service.Namespace;
 import io.stave.server.util.Grant;
 import io.stave.server.util.Grant.Right;
@@ -37,7 +38,7 @@ record ScriptRequest(
         ByteArrayOutputStream bytes = new ByteArrayOutputStream();
         try (DataOutputStream out = new DataOutputStream(bytes)) {
             out.writeByte(FORM);
-            write(body, out);
+            LengthPrefixed.write(body, out);
             out.writeBoolean(onlyReads);
             out.writeBoolean(resp3);
             out.writeUTF(grant.name());
@@ -55,13 +56,8 @@ record ScriptRequest(
     private static void write(List<byte[]> words, DataOutputStream out) throws IOException {
         out.writeInt(words.size());
         for (byte[] word : words) {
-            write(word, out);
+            LengthPrefixed.write(word, out);
         }
-    }
-
-    private static void write(byte[] bytes, DataOutputStream out) throws IOException {
-        out.writeInt(bytes.length);
-        out.write(bytes);
     }
 
     static ScriptRequest decode(byte[] encoded) {

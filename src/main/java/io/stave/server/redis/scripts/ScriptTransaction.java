@@ -2,6 +2,7 @@ package io.stave.server.redis.scripts;
 
 import io.stave.server.redis.TransactionQueue;
 import io.stave.server.redis.TransactionQueue.QueuedScript;
+import io.stave.server.replica.codec.LengthPrefixed;
 import io.stave.server.replica.codec.OutcomeCodec;
 import io.stave.server.replica.codec.TransactionForm;
 import io.stave.server.service.Attempt;
@@ -90,27 +91,16 @@ public final class ScriptTransaction {
         ByteArrayOutputStream bytes = new ByteArrayOutputStream();
         try (DataOutputStream out = new DataOutputStream(bytes)) {
             out.writeByte(FORMAT);
-            write(TransactionForm.encode(new Transaction(queue.commands(), watched, false, null)), out);
+            LengthPrefixed.write(TransactionForm.encode(new Transaction(queue.commands(), watched, false, null)), out);
             out.writeInt(queue.scripts().size());
             for (QueuedScript script : queue.scripts()) {
                 out.writeInt(script.commandsBefore());
-                write(script.call().request(), out);
+                LengthPrefixed.write(script.call().request(), out);
             }
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }
         return bytes.toByteArray();
-    }
-
-    private static void write(byte[] bytes, DataOutputStream out) throws IOException {
-        out.writeInt(bytes.length);
-        out.write(bytes);
-    }
-
-    private static byte[] read(ByteBuffer in) {
-        byte[] bytes = new byte[in.getInt()];
-        in.get(bytes);
-        return bytes;
     }
 
     private static Outcome decodeOutcome(byte[] answer) {
@@ -139,7 +129,7 @@ public final class ScriptTransaction {
     }
 
     private Outcome run(ByteBuffer in, UnaryOperator<byte[]> scripts) {
-        Transaction plain = TransactionForm.read(read(in));
+        Transaction plain = TransactionForm.read(LengthPrefixed.read(in));
         for (int i = 0; i < plain.requirements().size(); i++) {
             Requirement watched = plain.requirements().get(i);
             Outcome found = data.execute(List.of(new Command.Get(watched.key())));
@@ -153,7 +143,7 @@ public final class ScriptTransaction {
             int commandsBefore = in.getInt();
             execute(commands.subList(executed, commandsBefore));
             executed = commandsBefore;
-            Value reply = Value.of(scripts.apply(read(in)), null, 0, Value.NEVER, 0);
+            Value reply = Value.of(scripts.apply(LengthPrefixed.read(in)), null, 0, Value.NEVER, 0);
             add(Result.received(Result.Status.DONE, reply, 0, 0));
         }
         execute(commands.subList(executed, commands.size()));

@@ -135,8 +135,8 @@ public final class TransactionForm {
             out.writeLong(0);
             out.writeByte((transaction.allOrNothing() ? ALL_OR_NOTHING : 0) | (idempotency == null ? 0 : IDEMPOTENCY));
             if (idempotency != null) {
-                write(idempotency.namespace().name().getBytes(StandardCharsets.US_ASCII), out);
-                write(idempotency.key(), out);
+                LengthPrefixed.write(idempotency.namespace().name().getBytes(StandardCharsets.US_ASCII), out);
+                LengthPrefixed.write(idempotency.key(), out);
                 out.write(idempotency.digest(), 0, DIGEST_LENGTH);
             }
             out.writeInt(transaction.requirements().size());
@@ -176,11 +176,6 @@ public final class TransactionForm {
         return time < 0 && now > -time;
     }
 
-    private static void write(byte[] bytes, DataOutputStream out) throws IOException {
-        out.writeInt(bytes.length);
-        out.write(bytes);
-    }
-
     private static void write(Key key, DataOutputStream out) throws IOException {
         out.writeShort(key.stored().length);
         out.write(key.stored());
@@ -212,14 +207,14 @@ public final class TransactionForm {
             out.writeLong(add.by());
         } else if (command instanceof AddDecimal add) {
             begin(ADD_DECIMAL, add.key(), out);
-            write(add.by().toString().getBytes(StandardCharsets.US_ASCII), out);
+            LengthPrefixed.write(add.by().toString().getBytes(StandardCharsets.US_ASCII), out);
         } else if (command instanceof Append append) {
             begin(APPEND, append.key(), out);
-            write(append.suffix(), out);
+            LengthPrefixed.write(append.suffix(), out);
         } else if (command instanceof SetRange change) {
             begin(SET_RANGE, change.key(), out);
             out.writeLong(change.offset());
-            write(change.part(), out);
+            LengthPrefixed.write(change.part(), out);
         } else if (command instanceof Copy copy) {
             begin(COPY, copy.key(), out);
             write(copy.to(), out);
@@ -229,7 +224,7 @@ public final class TransactionForm {
             begin(ADD_CHUNK, chunk.key(), out);
             out.writeLong(chunk.id());
             out.writeInt(chunk.number());
-            write(chunk.piece(), out);
+            LengthPrefixed.write(chunk.piece(), out);
         } else if (command instanceof DropChunks drop) {
             begin(DROP_CHUNKS, drop.key(), out);
             out.writeLong(drop.id());
@@ -237,7 +232,7 @@ public final class TransactionForm {
             begin(divide.inherits() ? DIVIDE_INHERITING : DIVIDE, divide.key(), out);
             out.writeInt(divide.group());
             out.write(divide.slots().encode());
-            write(String.join(",", divide.members()).getBytes(StandardCharsets.US_ASCII), out);
+            LengthPrefixed.write(String.join(",", divide.members()).getBytes(StandardCharsets.US_ASCII), out);
         } else if (command instanceof RaiseVersions raise) {
             begin(RAISE_VERSIONS, raise.key(), out);
             out.writeLong(raise.epoch());
@@ -268,23 +263,23 @@ public final class TransactionForm {
             out.writeBoolean(set.onlyNew());
             out.writeInt(set.fields().size());
             for (Field field : set.fields()) {
-                write(field.name(), out);
-                write(field.value(), out);
+                LengthPrefixed.write(field.name(), out);
+                LengthPrefixed.write(field.value(), out);
             }
         } else if (command instanceof DeleteFields delete) {
             begin(DELETE_FIELDS, delete.key(), out);
             out.writeInt(delete.names().size());
             for (byte[] name : delete.names()) {
-                write(name, out);
+                LengthPrefixed.write(name, out);
             }
         } else if (command instanceof AddToField add) {
             begin(ADD_TO_FIELD, add.key(), out);
-            write(add.name(), out);
+            LengthPrefixed.write(add.name(), out);
             out.writeLong(add.by());
         } else if (command instanceof AddDecimalToField add) {
             begin(ADD_DECIMAL_TO_FIELD, add.key(), out);
-            write(add.name(), out);
-            write(add.by().toString().getBytes(StandardCharsets.US_ASCII), out);
+            LengthPrefixed.write(add.name(), out);
+            LengthPrefixed.write(add.by().toString().getBytes(StandardCharsets.US_ASCII), out);
         }
     }
 
@@ -300,13 +295,13 @@ public final class TransactionForm {
                 | (type == null ? 0 : HAS_CONTENT_TYPE)
                 | (put.previous() ? PREVIOUS : 0)
                 | (put.type() == Type.HASH ? HASH : 0));
-        write(put.value(), out);
+        LengthPrefixed.write(put.value(), out);
         if (chunks != null) {
             out.writeLong(chunks.id());
             out.writeLong(chunks.length());
         }
         if (type != null) {
-            write(type.getBytes(StandardCharsets.US_ASCII), out);
+            LengthPrefixed.write(type.getBytes(StandardCharsets.US_ASCII), out);
         }
         out.writeLong(put.expiry());
         out.writeLong(put.condition().number());
@@ -340,7 +335,8 @@ public final class TransactionForm {
             }
             Idempotency idempotency = (flags & IDEMPOTENCY) == 0
                     ? null
-                    : new Idempotency(Namespace.of(text(in)), bytes(in), bytes(in, DIGEST_LENGTH));
+                    : new Idempotency(
+                            Namespace.of(text(in)), LengthPrefixed.read(in), LengthPrefixed.read(in, DIGEST_LENGTH));
             List<Requirement> requirements = new ArrayList<>();
             for (int left = in.getInt(); left > 0; left--) {
                 requirements.add(new Requirement(key(in), Condition.of(in.getLong())));
@@ -389,18 +385,18 @@ public final class TransactionForm {
             case SET_EXPIRY -> new SetExpiry(key, in.getLong(), WHENS[in.get()]);
             case ADD -> new Add(key, in.getLong());
             case ADD_DECIMAL -> new AddDecimal(key, new BigDecimal(text(in)));
-            case APPEND -> new Append(key, bytes(in));
-            case SET_RANGE -> new SetRange(key, in.getLong(), bytes(in));
+            case APPEND -> new Append(key, LengthPrefixed.read(in));
+            case SET_RANGE -> new SetRange(key, in.getLong(), LengthPrefixed.read(in));
             case COPY -> new Copy(key, key(in), in.get() != 0, in.get() != 0);
-            case ADD_CHUNK -> new AddChunk(key, in.getLong(), in.getInt(), bytes(in));
+            case ADD_CHUNK -> new AddChunk(key, in.getLong(), in.getInt(), LengthPrefixed.read(in));
             case DROP_CHUNKS -> new DropChunks(key, in.getLong());
             case DIVIDE, DIVIDE_INHERITING ->
                 new Divide(in.getInt(), Slots.decode(in), List.of(text(in).split(",")), kind != DIVIDE);
             case RAISE_VERSIONS -> new RaiseVersions(in.getLong());
             case SET_FIELDS -> new SetFields(key, in.get() != 0, fields(in));
             case DELETE_FIELDS -> new DeleteFields(key, names(in));
-            case ADD_TO_FIELD -> new AddToField(key, bytes(in), in.getLong());
-            case ADD_DECIMAL_TO_FIELD -> new AddDecimalToField(key, bytes(in), new BigDecimal(text(in)));
+            case ADD_TO_FIELD -> new AddToField(key, LengthPrefixed.read(in), in.getLong());
+            case ADD_DECIMAL_TO_FIELD -> new AddDecimalToField(key, LengthPrefixed.read(in), new BigDecimal(text(in)));
             default -> throw new IllegalArgumentException("it has a command of kind " + kind);
         };
     }
@@ -408,7 +404,7 @@ public final class TransactionForm {
     private static List<Field> fields(ByteBuffer in) {
         List<Field> fields = new ArrayList<>();
         for (int left = in.getInt(); left > 0; left--) {
-            fields.add(new Field(bytes(in), bytes(in)));
+            fields.add(new Field(LengthPrefixed.read(in), LengthPrefixed.read(in)));
         }
         return fields;
     }
@@ -416,7 +412,7 @@ public final class TransactionForm {
     private static List<byte[]> names(ByteBuffer in) {
         List<byte[]> names = new ArrayList<>();
         for (int left = in.getInt(); left > 0; left--) {
-            names.add(bytes(in));
+            names.add(LengthPrefixed.read(in));
         }
         return names;
     }
@@ -426,7 +422,7 @@ public final class TransactionForm {
         if ((flags & ~(HAS_CHUNKS | HAS_CONTENT_TYPE | PREVIOUS | HASH)) != 0) {
             throw new IllegalArgumentException("it has a put with flags " + flags);
         }
-        byte[] value = bytes(in);
+        byte[] value = LengthPrefixed.read(in);
         Chunks chunks = (flags & HAS_CHUNKS) == 0 ? null : new Chunks(in.getLong(), in.getLong());
         String contentType = (flags & HAS_CONTENT_TYPE) == 0 ? null : text(in);
         return new Put(
@@ -441,23 +437,10 @@ public final class TransactionForm {
     }
 
     private static Key key(ByteBuffer in) {
-        return Key.ofStored(bytes(in, Short.toUnsignedInt(in.getShort())));
+        return Key.ofStored(LengthPrefixed.read(in, Short.toUnsignedInt(in.getShort())));
     }
 
     private static String text(ByteBuffer in) {
-        return new String(bytes(in), StandardCharsets.US_ASCII);
-    }
-
-    private static byte[] bytes(ByteBuffer in) {
-        return bytes(in, in.getInt());
-    }
-
-    private static byte[] bytes(ByteBuffer in, int length) {
-        if (length < 0 || length > in.remaining()) {
-            throw new BufferUnderflowException();
-        }
-        byte[] bytes = new byte[length];
-        in.get(bytes);
-        return bytes;
+        return new String(LengthPrefixed.read(in), StandardCharsets.US_ASCII);
     }
 }
