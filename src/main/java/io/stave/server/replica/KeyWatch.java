@@ -32,7 +32,7 @@ public final class KeyWatch implements AutoCloseable {
     /** A replica, and the log that it applies. */
     public interface Watched {
 
-        Replica replica();
+        AbstractReplica replica();
 
         /** {@return whether this node orders its writes} */
         boolean leads();
@@ -126,7 +126,7 @@ public final class KeyWatch implements AutoCloseable {
         return watched.get();
     }
 
-    private Expiries expiries(Watched one, Replica replica, long memory) {
+    private Expiries expiries(Watched one, AbstractReplica replica, long memory) {
         return replica.watchExpiries(() -> new Expiries(memory, key -> {
             Consumer<Key> listener = expired;
             if (listener != null && one.leads() && replica.slots().has(key)) {
@@ -138,7 +138,7 @@ public final class KeyWatch implements AutoCloseable {
     /** Returns whether there is more to do at once. */
     private boolean look(Watched one, long memory) {
         try {
-            Replica replica = one.replica();
+            AbstractReplica replica = one.replica();
             Expiries expiries = expiries(one, replica, memory);
             boolean hasMore = expiries.scan(replica.store(), memory);
             long now = one.expiredUntil(expiries.next());

@@ -58,7 +58,7 @@ final class LocalRound extends Round {
     }
 
     @Override
-    Batch batch(Encoder encoder) {
+    Batch batch(BatchEncoder encoder) {
         if (first != 0) {
             number(stored -> first + stored);
         }

@@ -1,8 +1,5 @@
 package io.stave.server.replica;
 
-import io.stave.Batch;
-import io.stave.BatchResult;
-import io.stave.Change;
 import io.stave.Durability;
 import io.stave.Options;
 import io.stave.Stave;
@@ -14,8 +11,6 @@ import io.stave.server.replica.feed.KeyChange;
 import io.stave.server.service.Attempt;
 import io.stave.server.service.Command.RaiseVersions;
 import io.stave.server.service.Key;
-import io.stave.server.service.KeyValueService;
-import io.stave.server.service.KeyValueService.Upload;
 import io.stave.server.service.Namespace;
 import io.stave.server.service.Offspring;
 import io.stave.server.service.ServiceException;
@@ -31,28 +26,20 @@ import java.time.Instant;
 import java.time.InstantSource;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.concurrent.Executor;
-import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Function;
-import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A store that holds what the transactions of a {@link Log} have made of it.
+ * A node's copy of the data of one shard, built by applying the entries of its Raft log.
  *
- * <p>A server on its own has one whose store is the log itself.
+ * <p>The applied index is stored in the same batch as the writes of the last entry, so a restart knows exactly where to
+ * resume. The log has everything that the store may lose, so nothing is synced here.
  *
- * <p>In a cluster the log lies elsewhere. How far it is applied is in the store, in the same batch as what the last
- * entry wrote, so that a restart knows exactly where to go on; the log has all that the store may have lost, which is
- * why nothing is forced here.
- *
- * <p>Keys expire by the time of the log, and so on all replicas between the same two entries. Whoever reads is given
- * the time of day, which the nodes agree on beside it ({@link ReplicaState#behind}).
- *
- * <p>Entries are applied by one thread; everything else may be called by any.
+ * <p>Keys expire by the time of the log, and thus between the same two entries on all replicas. Readers are given
+ * wall-clock times, whose offset the nodes agree on ({@link ReplicaState#behind}).
  */
-public final class Replica extends ReplicaReads implements AutoCloseable {
+public final class Replica extends AbstractReplica {
 
     /** So much memory a replica keeps for batches: a node may have many of them, most of which are idle. */
     private static final int KEPT_FOR_BATCHES = 256 << 10;
@@ -63,14 +50,8 @@ public final class Replica extends ReplicaReads implements AutoCloseable {
      */
     private static final long MOST_RETAINED_MILLIS = 600_000;
 
-    private final Supplier<Stave> opener;
-    private final Usage usage;
-    private final Round.Encoder encoder;
-
+    private final Function<Options, Stave> directory;
     private final ReplicaChanges changes = new ReplicaChanges(this);
-
-    /** Which keys expire next; null while nobody wants to know. */
-    private final AtomicReference<@Nullable Expiries> expiries = new AtomicReference<>();
 
     private volatile Stave store;
     private volatile ReplicaState state = ReplicaState.NONE;
@@ -99,14 +80,7 @@ public final class Replica extends ReplicaReads implements AutoCloseable {
     };
 
     // For the thread that applies: what is not in the store yet.
-    private @Nullable Round round;
-
-    /** The version of the next write where a server goes on with the data of a cluster; else 0. */
-    private long version;
-
-    /** By how much the versions of a server are ahead of those of its store. */
-    private volatile long ahead;
-
+    private @Nullable LogRound round;
     private ReplicaState next = ReplicaState.NONE;
 
     /**
@@ -135,27 +109,13 @@ public final class Replica extends ReplicaReads implements AutoCloseable {
      * @param directory opens the store there, now and after it was replaced
      */
     public Replica(Function<Options, Stave> directory, Log log, Executor workers, Map<Namespace, Long> quotas) {
-        super(log, workers);
-        this.opener = () -> open(directory);
-        this.usage = new Usage(quotas);
-        this.encoder = new Round.Encoder(KEPT_FOR_BATCHES);
-        this.store = openStore();
+        super(log, workers, quotas, new BatchEncoder(KEPT_FOR_BATCHES));
+        this.directory = directory;
+        this.store = attach(open());
     }
 
-    /**
-     * The data of a server on its own, whose store is the log: it numbers the writes, and forces what is acknowledged.
-     *
-     * @param opener opens the store, now and after a failure
-     */
-    public Replica(Supplier<Stave> opener, Log log, Executor workers, Map<Namespace, Long> quotas) {
-        super(log, workers);
-        this.opener = opener;
-        this.usage = new Usage(quotas);
-        this.encoder = new Round.Encoder();
-        this.store = openStore();
-    }
-
-    private Stave open(Function<Options, Stave> directory) {
+    private Stave open() {
+        state = ReplicaState.NONE;
         Stave opened =
                 directory.apply(Options.defaults().durability(Durability.OS).clock(clock));
         try {
@@ -176,25 +136,6 @@ public final class Replica extends ReplicaReads implements AutoCloseable {
         return offspring(store).stream().mapToLong(Offspring::time).min().orElse(Long.MAX_VALUE);
     }
 
-    private Stave openStore() {
-        state = ReplicaState.NONE;
-        Stave opened = opener.get();
-        try {
-            opened();
-            forgetExpiries();
-            long inherited = state.index() > 0 ? 0 : ReplicaState.of(opened).inherited();
-            version = inherited == 0 ? 0 : inherited + opened.stats().lastVersion() + 1;
-            ahead = inherited;
-            if (usage.isLimited()) {
-                usage.count(opened, slots());
-            }
-            return opened;
-        } catch (RuntimeException e) {
-            opened.close();
-            throw e;
-        }
-    }
-
     @Override
     public Stave store() {
         return store;
@@ -208,24 +149,6 @@ public final class Replica extends ReplicaReads implements AutoCloseable {
     /** {@return the changes of its keys, in a cluster} */
     public ReplicaChanges changes() {
         return changes;
-    }
-
-    /** {@return which keys expire next} That is kept track of from the first call on. */
-    Expiries watchExpiries(Supplier<Expiries> first) {
-        return Objects.requireNonNull(expiries.updateAndGet(known -> known == null ? first.get() : known));
-    }
-
-    void forgetExpiries() {
-        expiries.set(null);
-    }
-
-    /** {@return the version by which clients know a change of a server's key} */
-    public long version(Change change) {
-        if (ahead == 0) {
-            return change.version();
-        }
-        Value value = change.deleted() ? null : get(Key.ofStored(change.key())); // a cluster may have written it
-        return value == null ? ahead + change.version() : value.version();
     }
 
     /** {@return the index of the last entry that is in the store; 0 if there is none} */
@@ -243,7 +166,7 @@ public final class Replica extends ReplicaReads implements AutoCloseable {
      */
     public Attempt<Outcome> apply(long index, ByteBuffer entry) {
         TransactionForm.Stamped stamped = TransactionForm.decode(entry);
-        LogRound current = (LogRound) round;
+        LogRound current = round;
         if (current == null) {
             current = new LogRound(store, usage);
             round = current;
@@ -277,43 +200,11 @@ public final class Replica extends ReplicaReads implements AutoCloseable {
         }
     }
 
-    /**
-     * Has transactions applied and committed, where the store is the log. Nobody counts for the quotas meanwhile: what
-     * was applied has its part of them already, and is not in the store yet.
-     */
-    public <T> T write(Supplier<T> batch) {
-        synchronized (usage) {
-            return batch.get();
-        }
-    }
-
     /** When a mark expires that a transaction has put; 0 if it was something else. */
     private static long expiry(LogRound round, Transaction transaction) {
         Key key = transaction.commands().get(0).key();
         Value mark = ReplicaChanges.isMark(key) ? round.get(key) : null;
         return mark == null ? 0 : mark.expiry();
-    }
-
-    /**
-     * Applies a transaction in memory where the store is the log, within {@link #write}.
-     *
-     * @param now what time it is, in milliseconds since 1970; the same until the next {@link #commit}
-     */
-    public Outcome apply(Transaction transaction, long now) {
-        Round current = round;
-        if (current == null) {
-            current = new LocalRound(store, usage, now, version);
-            round = current;
-        }
-        return current.apply(transaction.at(new Times(now, 0)));
-    }
-
-    /** Forgets what was applied in memory, where the store did not take it. */
-    public void giveUp() {
-        if (round != null) {
-            round.undo();
-            round = null;
-        }
     }
 
     /** {@return the time of the last entry that was applied in memory} */
@@ -328,7 +219,7 @@ public final class Replica extends ReplicaReads implements AutoCloseable {
 
     /** Brings to the store what was applied. */
     public void commit() {
-        Round current = round;
+        LogRound current = round;
         if (current != null) {
             commit(current, next);
             round = null;
@@ -342,55 +233,15 @@ public final class Replica extends ReplicaReads implements AutoCloseable {
         }
     }
 
-    private void commit(Round done, ReplicaState reached) {
-        boolean hasIndex = reached.index() > 0;
-        if (done.isEmpty() && !hasIndex) {
-            return;
-        }
+    private void commit(LogRound done, ReplicaState reached) {
         List<KeyChange> changed = changes.of(done);
-        int records;
-        batches.writeLock().lock();
-        try {
-            synchronized (usage) {
-                Batch batch = done.batch(encoder);
-                if (hasIndex) {
-                    batch.put(ReplicaState.APPLIED.stored(), reached.applied());
-                }
-                records = batch.count();
-                BatchResult result = store.apply(batch);
-                Expiries watched = expiries.get();
-                if (watched != null) {
-                    watched.written(done.writes());
-                }
-                done.committed(result);
-            }
-        } finally {
-            batches.writeLock().unlock();
-        }
-        encoder.taken();
-        if (version != 0) {
-            version += records;
-        }
-        if (done.hasChunks()) {
-            longValues.expect();
-        }
-        if (hasIndex && done.writes().stream().anyMatch(write -> Offspring.isKey(write.key))) {
+        int unused = store(done, batch -> batch.put(ReplicaState.APPLIED.stored(), reached.applied()));
+        if (done.writes().stream().anyMatch(write -> Offspring.isKey(write.key))) {
             dividedAt = earliestDivision(store); // before the clock of the store goes on
         }
         long before = state.version();
         state = reached;
         changes.committed(before, reached.version(), changed);
-    }
-
-    /**
-     * Refuses a value that is about to be uploaded if its namespace may not have so much.
-     *
-     * @throws ServiceException with {@link Reason#QUOTA_EXCEEDED}
-     */
-    public void requireRoom(Key key, long length) {
-        if (usage.isLimited()) {
-            usage.requireRoom(key, Round.read(store, key), length);
-        }
     }
 
     /**
@@ -415,20 +266,10 @@ public final class Replica extends ReplicaReads implements AutoCloseable {
         return null;
     }
 
-    /**
-     * Begins a draft on the newest data.
-     *
-     * @param now by the clock of the log
-     */
-    public Draft draft(long now) {
-        ReplicaState known = state;
-        return new Draft(store, usage.isLimited() ? usage.copy() : usage, known, Math.max(known.time(), now));
-    }
-
-    /** Notices what has expired, where that is counted. To be called once a second, and may take a while. */
+    @Override
     public void recount() {
         changes.tidy();
-        usage.recount(store, slots());
+        super.recount();
     }
 
     /**
@@ -440,28 +281,7 @@ public final class Replica extends ReplicaReads implements AutoCloseable {
         round = null;
         store.close();
         exchange.run();
-        store = openStore();
+        store = attach(open());
         changes.committed(0, state.version(), null);
-    }
-
-    /** Opens the store again after it has stopped: only that tells what is on the disk. */
-    public void reopen() {
-        round = null;
-        try {
-            store.close();
-        } catch (StaveException e) {
-            // It is closed nevertheless.
-        }
-        store = openStore();
-    }
-
-    /** Begins to write a long value beside the log, as {@link KeyValueService#upload}: where the store is the log. */
-    public Upload upload(Key key) {
-        return new DirectUpload(key, log, longValues, store, usage);
-    }
-
-    @Override
-    public void close() {
-        store.close();
     }
 }

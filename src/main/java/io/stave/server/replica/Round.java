@@ -3,7 +3,6 @@ package io.stave.server.replica;
 import io.stave.Batch;
 import io.stave.BatchResult;
 import io.stave.Stave;
-import io.stave.WriteOptions;
 import io.stave.server.replica.codec.StoredForm;
 import io.stave.server.replica.codec.TransactionForm;
 import io.stave.server.service.Command;
@@ -18,8 +17,6 @@ import io.stave.server.service.Transaction;
 import io.stave.server.service.Transaction.Outcome;
 import io.stave.server.service.Transaction.Requirement;
 import io.stave.server.service.Value;
-import java.nio.ByteBuffer;
-import java.time.Instant;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -279,30 +276,8 @@ abstract class Round extends State {
     }
 
     /** All writes, as the store takes them. */
-    Batch batch(Encoder encoder) {
-        Batch batch = encoder.batch.clear();
-        for (Write write : writes) {
-            if (isReplaced(write)) {
-                continue;
-            }
-            if (write.value == null) {
-                batch.delete(write.key.stored());
-            } else if (write.key.isPlain()) {
-                batch.put(write.key.stored(), write.value.bytes());
-            } else {
-                batch.put(
-                        ByteBuffer.wrap(write.key.stored()),
-                        encoder.encode(write.value),
-                        expiring(write.value.expiry()));
-            }
-        }
-        return batch;
-    }
-
-    private static WriteOptions expiring(long expiry) {
-        return expiry == Value.NEVER
-                ? WriteOptions.defaults()
-                : WriteOptions.defaults().expiry(Instant.ofEpochMilli(expiry));
+    Batch batch(BatchEncoder encoder) {
+        return encoder.encode(this);
     }
 
     @Override
@@ -433,44 +408,6 @@ abstract class Round extends State {
             }
             write.value = null;
             write.previous = null;
-        }
-    }
-
-    /** Memory that one round after the other uses. */
-    static final class Encoder {
-
-        private static final int FIRST_LENGTH = 4096;
-
-        private final int keptLength;
-        private Batch batch = new Batch();
-        private ByteBuffer bytes = ByteBuffer.allocate(FIRST_LENGTH);
-
-        Encoder() {
-            this(Integer.MAX_VALUE);
-        }
-
-        /** Keeps no more than so many bytes from one round to the next. */
-        Encoder(int keptLength) {
-            this.keptLength = keptLength;
-        }
-
-        /** The store has taken the batch. */
-        void taken() {
-            if (batch.bytes() > keptLength) {
-                batch = new Batch();
-                bytes = ByteBuffer.allocate(FIRST_LENGTH);
-            }
-        }
-
-        private ByteBuffer encode(Value value) {
-            int length = value.bytes().length + StoredForm.MAX_OVERHEAD;
-            if (length > bytes.capacity()) {
-                bytes = ByteBuffer.allocate(Math.max(length, 2 * bytes.capacity()));
-            }
-            bytes.clear();
-            // A value that only the store numbers has no version yet.
-            StoredForm.encode(value, value.version(), bytes);
-            return bytes.flip();
         }
     }
 }

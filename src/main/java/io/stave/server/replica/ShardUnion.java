@@ -50,7 +50,7 @@ public final class ShardUnion {
                 Snapshot data = from.snapshot();
                 Stave to = Stave.open(into, options)) {
             ReplicaState state = ReplicaState.of(from);
-            Round.Encoder encoder = new Round.Encoder();
+            BatchEncoder encoder = new BatchEncoder(Integer.MAX_VALUE);
             Round round = begin(to);
             long added = 0;
             try (Snapshot.Cursor<Entry> entries = data.entries()) {
@@ -105,7 +105,7 @@ public final class ShardUnion {
             long unusedVersion = store.put(
                     BEGUN.stored(),
                     ByteBuffer.allocate(Long.BYTES).putLong(last).array());
-            Round.Encoder encoder = new Round.Encoder();
+            BatchEncoder encoder = new BatchEncoder(Integer.MAX_VALUE);
             Round round = begin(store);
             try (Snapshot data = store.snapshot();
                     Snapshot.Cursor<Entry> entries = data.entries()) {

@@ -153,7 +153,7 @@ class PartialUpdatesTest {
 
     @Test
     void otherTransactionsOfABatchSeeRealVersionsAndRollBackCleanly() {
-        try (Replica single = new Replica(
+        try (LocalReplica single = new LocalReplica(
                 () -> Stave.open(directory.resolve("single")),
                 unused -> new CompletableFuture<>(),
                 Runnable::run,

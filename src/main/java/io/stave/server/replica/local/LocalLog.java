@@ -4,35 +4,27 @@ import io.stave.StoreFailedException;
 import io.stave.StoreFullException;
 import io.stave.StoreIOException;
 import io.stave.server.replica.KeyWatch;
+import io.stave.server.replica.LocalReplica;
 import io.stave.server.replica.Log;
-import io.stave.server.replica.Replica;
 import io.stave.server.service.ServiceException;
 import io.stave.server.service.ServiceException.Reason;
 import io.stave.server.service.Transaction;
 import io.stave.server.service.Transaction.Outcome;
-import java.lang.System.Logger;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
-import java.util.concurrent.RejectedExecutionException;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The log of a server on its own: its store. One thread writes. What arrives while a batch is being forced becomes the
- * next batch, so that one force serves all who wait; and since nobody else writes, a command that reads and then writes
- * needs no lock.
- *
- * <p>Where nothing is forced, a batch takes less time than it takes to wake that thread. So it is written by the event
- * loop that brings its first request, when that has read all others. A disk may hold up such a write, too: after a slow
- * one the loops are spared for a while.
+ * The write queue of a single server. Requests that arrive while a batch is being synced form the next batch, so one
+ * fsync serves them all. Only one thread writes at a time, chosen by the {@link WriteScheduler}, so read-modify-write
+ * commands need no lock.
  */
-final class LocalLog implements Log {
-
-    private static final Logger LOG = System.getLogger("io.stave");
+final class LocalLog implements Log, WriteScheduler.Queue {
 
     /**
      * So many bytes go into a batch, unless one transaction alone has more: beyond that the store copies them again.
@@ -46,39 +38,22 @@ final class LocalLog implements Log {
     private static final long MOST_WAITING_BYTES = 64L << 20;
     private static final int PART_OF_HEAP = 8;
 
-    /** A batch is slow that takes longer. */
-    private static final long QUICK_NANOS = 1_000_000;
-
-    /** Event loops are spared for so many times as long as it took. */
-    private static final int SPARED_TIMES = 10;
-
     private record Request(Transaction transaction, long bytes, CompletableFuture<Outcome> answer) {}
 
-    private final Replica replica;
+    private final LocalReplica replica;
     private final KeyWatch watch;
     private final LongSupplier clock;
     private final Runnable stopped;
-    private final Supplier<@Nullable Executor> eventLoop;
     private final long limit;
-    private final Thread thread;
+    private final WriteScheduler scheduler;
+
+    /** The requests being written; confined to the writing thread. */
+    private final List<Request> batch = new ArrayList<>();
 
     // Guarded by this.
     private final ArrayDeque<Request> waiting = new ArrayDeque<>();
     private long waitingBytes;
-
-    /** Whether nobody writes, and nobody is about to. */
-    private boolean idle;
-
-    /** Whether an event loop writes in the place of the thread. */
-    private boolean isLent;
-
-    /** For how long it has, batch after batch. */
-    private long lentNanos;
-
-    private long sparedUntil = System.nanoTime();
-    private boolean closed;
     private boolean suspended;
-    private boolean stoppedByOthers;
 
     /**
      * Creates the thread and starts it.
@@ -91,27 +66,26 @@ final class LocalLog implements Log {
      * @param eventLoop gives that of the calling thread, if it has one that may write
      */
     LocalLog(
-            Replica replica,
+            LocalReplica replica,
             KeyWatch watch,
             LongSupplier clock,
             Runnable stopped,
             Supplier<@Nullable Executor> eventLoop) {
-        this.eventLoop = eventLoop;
         this.replica = replica;
         this.watch = watch;
         this.clock = clock;
         this.stopped = stopped;
         long share = Runtime.getRuntime().maxMemory() / PART_OF_HEAP;
         this.limit = Math.max(LEAST_WAITING_BYTES, Math.min(MOST_WAITING_BYTES, share));
-        this.thread = new Thread(this::run, "stave-writer");
-        this.thread.setDaemon(true);
-        this.thread.start();
+        this.scheduler = new WriteScheduler(this, eventLoop);
+        scheduler.start();
     }
 
     @Override
     public CompletableFuture<Outcome> append(Transaction transaction) {
         Request request = new Request(transaction, transaction.bytes() + OVERHEAD, new CompletableFuture<>());
         synchronized (this) {
+            boolean closed = scheduler.isClosed();
             if (closed || suspended) {
                 return CompletableFuture.failedFuture(
                         unavailable(closed ? "the server is stopping" : "the store is being opened again"));
@@ -122,104 +96,36 @@ final class LocalLog implements Log {
             }
             waitingBytes += request.bytes;
             waiting.add(request);
-            if (idle) {
-                lentNanos = 0;
-                startWriting();
-            }
+            scheduler.requestAdded();
         }
         return request.answer;
     }
 
-    /** Has somebody write what waits; under the lock. */
-    private void startWriting() {
-        idle = false;
-        Executor loop = System.nanoTime() - sparedUntil < 0 || waitingBytes > BATCH_BYTES ? null : eventLoop.get();
-        if (loop != null) {
-            try {
-                loop.execute(this::writeOnLoop);
-                isLent = true;
-                return;
-            } catch (RejectedExecutionException | OutOfMemoryError e) {
-                // The thread is still there.
-            }
-        }
-        notifyAll();
+    @Override
+    public boolean isEmpty() {
+        return waiting.isEmpty();
     }
 
-    private void writeOnLoop() {
-        long begun = System.nanoTime();
-        boolean working = true;
+    @Override
+    public boolean fitsOneBatch() {
+        return waitingBytes <= BATCH_BYTES;
+    }
+
+    @Override
+    public boolean writeBatch() {
+        takeBatch(batch);
         try {
-            List<Request> requests = new ArrayList<>();
-            takeBatch(requests);
-            working = replica.write(() -> attempt(requests));
+            return replica.write(() -> attempt(batch));
         } finally {
-            giveBack(working, System.nanoTime() - begun);
+            batch.clear();
         }
     }
 
-    private synchronized void giveBack(boolean working, long nanos) {
-        isLent = false;
-        lentNanos += nanos;
-        stoppedByOthers |= !working;
-        took(nanos);
-        if (stoppedByOthers || closed) {
-            notifyAll();
-        } else if (waiting.isEmpty()) {
-            idle = true;
-        } else if (lentNanos > QUICK_NANOS) {
-            // A loop does the tasks of a whole second before it reads again, and other loops may keep it busy so long.
-            notifyAll();
-        } else {
-            startWriting();
-        }
-    }
-
-    /** The thread's batches count too, so that no loop has to find out whether the store still holds up writers. */
-    private void took(long nanos) {
-        if (nanos > QUICK_NANOS) {
-            synchronized (this) {
-                sparedUntil = Math.max(sparedUntil, System.nanoTime() + SPARED_TIMES * nanos);
-            }
-        }
-    }
-
-    private void run() {
-        List<Request> requests = new ArrayList<>();
-        while (take(requests)) {
-            long begun = System.nanoTime();
-            boolean working = !requests.isEmpty() && replica.write(() -> attempt(requests));
-            took(System.nanoTime() - begun);
-            requests.clear();
-            if (!working) {
-                suspend();
-                stopped.run();
-                resume();
-            }
-        }
-    }
-
-    /**
-     * Takes what fits into a batch, and waits for it if need be; nothing if the store has stopped. Returns false at the
-     * end.
-     */
-    private synchronized boolean take(List<Request> into) {
-        while (isLent || waiting.isEmpty() && !stoppedByOthers) {
-            if (closed && !isLent) {
-                return false;
-            }
-            idle = !isLent;
-            try {
-                wait();
-            } catch (InterruptedException e) {
-                // Nobody has a reason to: this thread ends when it is closed.
-            }
-        }
-        idle = false;
-        if (!stoppedByOthers) {
-            takeBatch(into);
-        }
-        return true;
+    @Override
+    public void recover() {
+        suspend();
+        stopped.run();
+        resume();
     }
 
     private synchronized void takeBatch(List<Request> into) {
@@ -247,13 +153,12 @@ final class LocalLog implements Log {
 
     private synchronized void resume() {
         suspended = false;
-        stoppedByOthers = false;
+        scheduler.recovered();
     }
 
     /** Has the store opened again after it has stopped, though no write has met that. */
-    synchronized void reopen() {
-        stoppedByOthers = true;
-        notifyAll();
+    void reopen() {
+        scheduler.requestRecovery();
     }
 
     /** Whatever goes wrong, for want of memory for example, this thread has to go on: nobody else writes. */
@@ -351,20 +256,6 @@ final class LocalLog implements Log {
 
     /** Carries out what was submitted, and ends. */
     void close() {
-        synchronized (this) {
-            closed = true;
-            notifyAll();
-        }
-        boolean interrupted = false;
-        while (thread.isAlive()) {
-            try {
-                thread.join();
-            } catch (InterruptedException e) {
-                interrupted = true;
-            }
-        }
-        if (interrupted) {
-            Thread.currentThread().interrupt();
-        }
+        scheduler.close();
     }
 }

@@ -14,7 +14,7 @@ import io.stave.metrics.StaveMetrics;
 import io.stave.server.replica.Housekeeping;
 import io.stave.server.replica.KeyWatch;
 import io.stave.server.replica.KeyWatch.Watched;
-import io.stave.server.replica.Replica;
+import io.stave.server.replica.LocalReplica;
 import io.stave.server.replica.ReplicaState;
 import io.stave.server.replica.Scans;
 import io.stave.server.replica.ShardUnion;
@@ -52,7 +52,7 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The service of a server on its own: one {@link Replica} whose store is the log. Reads take place on the calling
+ * The service of a server on its own: one {@link LocalReplica} whose store is the log. Reads take place on the calling
  * thread; writes on one thread at a time ({@link LocalLog}); long values, lists and counts on a few others.
  */
 public final class LocalStore implements KeyValueService {
@@ -79,7 +79,7 @@ public final class LocalStore implements KeyValueService {
     private final Procedures procedures = new Procedures();
     private final Procedures.Shard shard = new Procedures.Shard() {
         @Override
-        public Replica replica() {
+        public LocalReplica replica() {
             return replica;
         }
 
@@ -100,7 +100,7 @@ public final class LocalStore implements KeyValueService {
                     : log.append(transaction);
         }
     };
-    private final Replica replica;
+    private final LocalReplica replica;
     private final KeyWatch watch = new KeyWatch();
     private final LocalLog log;
     private final InstantSource clock;
@@ -165,7 +165,7 @@ public final class LocalStore implements KeyValueService {
         this.clock = clock;
         this.workers = Executors.newFixedThreadPool(WORKERS, daemons("stave-worker-"));
         this.scans = new Scans(workers);
-        this.replica = new Replica(opener, this::append, workers, quotas);
+        this.replica = new LocalReplica(opener, this::append, workers, quotas);
         this.log = new LocalLog(replica, watch, clock::millis, this::reopen, eventLoop);
         this.feed = new StoreFeed(replica::store, replica::version, workers);
         housekeeping.repeat("tidying up long values", COLLECT_SECONDS, this::collect);
@@ -341,7 +341,7 @@ public final class LocalStore implements KeyValueService {
     public void listen(@Nullable BiConsumer<Transaction, Outcome> applied, @Nullable Consumer<Key> expired) {
         List<Watched> own = List.of(new Watched() {
             @Override
-            public Replica replica() {
+            public LocalReplica replica() {
                 return replica;
             }
 

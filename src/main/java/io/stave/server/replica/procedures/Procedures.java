@@ -1,7 +1,7 @@
 package io.stave.server.replica.procedures;
 
+import io.stave.server.replica.AbstractReplica;
 import io.stave.server.replica.Draft;
-import io.stave.server.replica.Replica;
 import io.stave.server.replica.procedures.Turns.Turn;
 import io.stave.server.service.Key;
 import io.stave.server.service.Procedure;
@@ -60,7 +60,7 @@ public final class Procedures implements AutoCloseable {
     public interface Shard {
 
         /** The replica that has the newest data. */
-        Replica replica();
+        AbstractReplica replica();
 
         /** What time it is in the log. */
         long now();

@@ -1,0 +1,118 @@
+package io.stave.server.replica;
+
+import io.stave.Batch;
+import io.stave.BatchResult;
+import io.stave.Stave;
+import io.stave.server.service.Namespace;
+import java.util.Map;
+import java.util.Objects;
+import java.util.concurrent.Executor;
+import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.Consumer;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A store that holds the result of applying the transactions of a {@link Log}. In a cluster it is a {@link Replica},
+ * which follows a Raft log; on a single server it is a {@link LocalReplica}, whose store is the log.
+ *
+ * <p>One thread at a time applies and commits transactions. Any thread may read.
+ */
+public abstract class AbstractReplica extends ReplicaReads implements AutoCloseable {
+
+    final Usage usage;
+    private final BatchEncoder encoder;
+
+    /** The keys that expire next; null while there is no listener. */
+    private final AtomicReference<@Nullable Expiries> expiries = new AtomicReference<>();
+
+    AbstractReplica(Log log, Executor workers, Map<Namespace, Long> quotas, BatchEncoder encoder) {
+        super(log, workers);
+        this.usage = new Usage(quotas);
+        this.encoder = encoder;
+    }
+
+    /** Resets what is derived from the data after a store has been opened. Closes the store if that fails. */
+    final Stave attach(Stave opened) {
+        try {
+            opened();
+            forgetExpiries();
+            if (usage.isLimited()) {
+                usage.count(opened, slots());
+            }
+            return opened;
+        } catch (RuntimeException e) {
+            opened.close();
+            throw e;
+        }
+    }
+
+    /** {@return the keys that expire next} Tracking starts with the first call. */
+    final Expiries watchExpiries(Supplier<Expiries> first) {
+        return Objects.requireNonNull(expiries.updateAndGet(known -> known == null ? first.get() : known));
+    }
+
+    final void forgetExpiries() {
+        expiries.set(null);
+    }
+
+    /**
+     * Runs an action under the lock that commits take. A single server applies and commits each batch within it: its
+     * writes count towards the quotas before they are in the store, so a recount in between would miss them.
+     */
+    public final <T> T write(Supplier<T> action) {
+        synchronized (usage) {
+            return action.get();
+        }
+    }
+
+    /**
+     * Writes a round to the store as one atomic batch, and returns the number of records.
+     *
+     * @param addition adds records that are not writes of the round
+     */
+    final int store(Round done, Consumer<Batch> addition) {
+        int records;
+        batches.writeLock().lock();
+        try {
+            synchronized (usage) {
+                Batch batch = done.batch(encoder);
+                addition.accept(batch);
+                records = batch.count();
+                BatchResult result = store().apply(batch);
+                Expiries watched = expiries.get();
+                if (watched != null) {
+                    watched.written(done.writes());
+                }
+                done.committed(result);
+            }
+        } finally {
+            batches.writeLock().unlock();
+        }
+        encoder.taken();
+        if (done.hasChunks()) {
+            longValues.expect();
+        }
+        return records;
+    }
+
+    /**
+     * Starts a draft on the latest data.
+     *
+     * @param now by the clock of the log
+     */
+    public final Draft draft(long now) {
+        ReplicaState known = state();
+        return new Draft(store(), usage.isLimited() ? usage.copy() : usage, known, Math.max(known.time(), now));
+    }
+
+    /** Releases the quota of expired keys. Call once per second; it may take a while. */
+    public void recount() {
+        usage.recount(store(), slots());
+    }
+
+    @Override
+    public final void close() {
+        store().close();
+    }
+}

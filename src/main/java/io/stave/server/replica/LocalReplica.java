@@ -1,0 +1,143 @@
+package io.stave.server.replica;
+
+import io.stave.Change;
+import io.stave.Stave;
+import io.stave.StaveException;
+import io.stave.server.service.Key;
+import io.stave.server.service.KeyValueService;
+import io.stave.server.service.KeyValueService.Upload;
+import io.stave.server.service.Namespace;
+import io.stave.server.service.Times;
+import io.stave.server.service.Transaction;
+import io.stave.server.service.Transaction.Outcome;
+import io.stave.server.service.Value;
+import java.util.Map;
+import java.util.concurrent.Executor;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The data of a single server. The store is the log: it orders the writes, assigns their versions and syncs them.
+ *
+ * <p>If the data comes from a cluster's backup, versions continue far above those of that cluster, at a fixed distance
+ * from the store's own.
+ */
+public final class LocalReplica extends AbstractReplica {
+
+    private final Supplier<Stave> opener;
+    private volatile Stave store;
+
+    /** The distance between the versions that clients see and those of the store; 0 unless the data is inherited. */
+    private volatile long versionOffset;
+
+    // Confined to the writing thread.
+    private @Nullable LocalRound round;
+
+    /** The version of the next record if the data is inherited; otherwise 0. */
+    private long nextVersion;
+
+    /**
+     * Opens the store.
+     *
+     * @param opener opens the store, now and after a failure
+     * @param log executes the writes that chunked values need
+     * @param workers read chunked values
+     * @param quotas the maximum size of keys and values, by namespace
+     */
+    public LocalReplica(Supplier<Stave> opener, Log log, Executor workers, Map<Namespace, Long> quotas) {
+        super(log, workers, quotas, new BatchEncoder(Integer.MAX_VALUE));
+        this.opener = opener;
+        this.store = openStore();
+    }
+
+    private Stave openStore() {
+        Stave opened = opener.get();
+        try {
+            long inherited = ReplicaState.of(opened).inherited();
+            nextVersion = inherited == 0 ? 0 : inherited + opened.stats().lastVersion() + 1;
+            versionOffset = inherited;
+        } catch (RuntimeException e) {
+            opened.close();
+            throw e;
+        }
+        return attach(opened);
+    }
+
+    @Override
+    public Stave store() {
+        return store;
+    }
+
+    @Override
+    public ReplicaState state() {
+        return ReplicaState.NONE;
+    }
+
+    /** {@return the version under which clients know a change of the store} */
+    public long version(Change change) {
+        if (versionOffset == 0) {
+            return change.version();
+        }
+        Value value = change.deleted() ? null : get(Key.ofStored(change.key())); // The cluster may have written it.
+        return value == null ? versionOffset + change.version() : value.version();
+    }
+
+    /**
+     * Applies a transaction in memory, within {@link #write}.
+     *
+     * @param now in milliseconds since 1970; must be the same until the next {@link #commit}
+     */
+    public Outcome apply(Transaction transaction, long now) {
+        if (round == null) {
+            round = new LocalRound(store, usage, now, nextVersion);
+        }
+        return round.apply(transaction.at(new Times(now, 0)));
+    }
+
+    /** Whether the pending batch is large enough to be committed. */
+    public boolean isFull() {
+        return round != null && round.isFull();
+    }
+
+    /** Writes the applied transactions to the store. */
+    public void commit() {
+        if (round != null && !round.isEmpty()) {
+            int records = store(round, batch -> {});
+            if (nextVersion != 0) {
+                nextVersion += records;
+            }
+        }
+        round = null;
+    }
+
+    /** Discards the applied transactions after {@link #commit} has failed. */
+    public void giveUp() {
+        if (round != null) {
+            round.undo();
+            round = null;
+        }
+    }
+
+    /** Reopens a store that has failed, which is the only way to learn what is on disk. */
+    public void reopen() {
+        round = null;
+        try {
+            store.close();
+        } catch (StaveException e) {
+            // It is closed nevertheless.
+        }
+        store = openStore();
+    }
+
+    /** Implements {@link KeyValueService#requireRoom}. */
+    public void requireRoom(Key key, long length) {
+        if (usage.isLimited()) {
+            usage.requireRoom(key, Round.read(store, key), length);
+        }
+    }
+
+    /** Implements {@link KeyValueService#upload}. The chunks bypass the log. */
+    public Upload upload(Key key) {
+        return new DirectUpload(key, log, longValues, store, usage);
+    }
+}
