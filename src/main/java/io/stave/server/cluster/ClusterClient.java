@@ -1,22 +1,28 @@
 package io.stave.server.cluster;
 
 import com.alipay.sofa.jraft.entity.PeerId;
-import com.google.protobuf.Struct;
-import io.stave.server.cluster.control.Recovery;
-import io.stave.server.cluster.control.ShardInfoForm;
+import io.stave.server.cluster.control.RecoveryProtocol;
+import io.stave.server.cluster.control.RecoveryProtocol.Loss;
+import io.stave.server.cluster.control.RecoveryProtocol.RecoverRequest;
 import io.stave.server.cluster.group.NodeContext;
-import io.stave.server.cluster.handoff.HandOffDelivery;
-import io.stave.server.cluster.handoff.HandOffs;
+import io.stave.server.cluster.handoff.HandOffProtocol;
+import io.stave.server.cluster.handoff.HandOffProtocol.Decision;
 import io.stave.server.cluster.members.Invitation;
-import io.stave.server.cluster.members.Members;
 import io.stave.server.cluster.members.Membership;
+import io.stave.server.cluster.members.MembershipProtocol;
+import io.stave.server.cluster.members.MembershipProtocol.NodeName;
+import io.stave.server.cluster.members.MembershipProtocol.PrimaryRegion;
+import io.stave.server.cluster.members.MembershipProtocol.SplitRequest;
+import io.stave.server.cluster.members.StateProtocol;
 import io.stave.server.cluster.node.HandOffStore;
 import io.stave.server.cluster.node.HandOffStore.Item;
 import io.stave.server.cluster.node.NodeDirectory;
 import io.stave.server.cluster.node.NodeFile;
 import io.stave.server.cluster.wire.Authority;
 import io.stave.server.cluster.wire.Control;
-import io.stave.server.cluster.wire.Fields;
+import io.stave.server.cluster.wire.ControlMessage;
+import io.stave.server.cluster.wire.ControlMessage.Empty;
+import io.stave.server.cluster.wire.ControlRpc;
 import io.stave.server.cluster.wire.Network;
 import io.stave.server.service.MemberState;
 import io.stave.server.service.ServiceException;
@@ -76,11 +82,11 @@ public final class ClusterClient implements AutoCloseable {
         return nodes;
     }
 
-    private Struct ask(String name, Struct fields) {
+    private <Q extends ControlMessage, R extends ControlMessage> R ask(ControlRpc<Q, R> rpc, Q request) {
         ServiceException last = new ServiceException(Reason.UNAVAILABLE, "the directory names no node");
         for (PeerId node : nodes()) {
             try {
-                return control.ask(node.getEndpoint(), name, fields).join();
+                return control.ask(node.getEndpoint(), rpc, request).join();
             } catch (CompletionException e) {
                 if (!(e.getCause() instanceof ServiceException refusal)) {
                     throw e;
@@ -96,7 +102,7 @@ public final class ClusterClient implements AutoCloseable {
 
     /** {@return how each member is, in the order of their names} */
     public List<MemberState> members() {
-        return Members.read(ask(Members.MEMBERS, Fields.of()));
+        return ask(StateProtocol.MEMBERS, new Empty()).members();
     }
 
     /** {@return what to give to a node that is to join, good for a day} */
@@ -114,7 +120,7 @@ public final class ClusterClient implements AutoCloseable {
     }
 
     private boolean answers(PeerId node) {
-        return control.ask(node.getEndpoint(), Members.MEMBERS, Fields.of())
+        return control.ask(node.getEndpoint(), StateProtocol.MEMBERS, new Empty())
                 .handle((answer, failure) -> failure == null)
                 .join();
     }
@@ -126,8 +132,7 @@ public final class ClusterClient implements AutoCloseable {
      * @param member {@code host:port}
      */
     public String inviteInPlaceOf(String member) {
-        Struct known = ask(Membership.FIND, Fields.of("name", member));
-        return invite(Fields.text(known, "name"));
+        return invite(ask(MembershipProtocol.FIND, new NodeName(member)).name());
     }
 
     /**
@@ -137,7 +142,7 @@ public final class ClusterClient implements AutoCloseable {
      * @return whether it was removed at once
      */
     public boolean remove(String member) {
-        return !ask(Membership.REMOVE, Fields.of("name", member)).containsFields("left");
+        return !ask(MembershipProtocol.REMOVE, new NodeName(member)).draining();
     }
 
     /** {@return of how many shards a member has a replica} */
@@ -155,7 +160,7 @@ public final class ClusterClient implements AutoCloseable {
     public boolean hasLeft(String member) {
         for (PeerId node : nodes()) {
             try {
-                Struct unused = askMember(node.toString(), Membership.FIND, Fields.of("name", member));
+                var unused = askMember(node.toString(), MembershipProtocol.FIND, new NodeName(member));
                 return false;
             } catch (ServiceException refusal) {
                 if (String.valueOf(refusal.getMessage()).startsWith(Membership.NO_SUCH_NODE)) {
@@ -168,7 +173,7 @@ public final class ClusterClient implements AutoCloseable {
 
     /** {@return the shards that have data, and where their replicas are} */
     public List<ShardInfo> shards() {
-        return ShardInfoForm.decode(ask(Membership.SHARDS, Fields.of()));
+        return ask(MembershipProtocol.SHARDS, new Empty()).shards();
     }
 
     /**
@@ -178,9 +183,7 @@ public final class ClusterClient implements AutoCloseable {
      * @param member {@code host:port}
      */
     public List<Item> handOffs(String member) {
-        return Fields.texts(askMember(member, HandOffDelivery.LIST, Fields.of()), HandOffDelivery.LIST).stream()
-                .map(HandOffs::decode)
-                .toList();
+        return askMember(member, HandOffProtocol.LIST, new Empty()).items();
     }
 
     /**
@@ -191,13 +194,14 @@ public final class ClusterClient implements AutoCloseable {
      * @return whether the member had it
      */
     public boolean decide(String member, Item item, boolean apply) {
-        return Fields.isTrue(
-                askMember(member, HandOffDelivery.DECIDE, Fields.of("id", item.id(), "apply", apply)), "done");
+        return askMember(member, HandOffProtocol.DECIDE, new Decision(item.id(), apply))
+                .done();
     }
 
-    private Struct askMember(String member, String name, Struct fields) {
+    private <Q extends ControlMessage, R extends ControlMessage> R askMember(
+            String member, ControlRpc<Q, R> rpc, Q request) {
         try {
-            return control.ask(PeerId.parsePeer(member).getEndpoint(), name, fields)
+            return control.ask(PeerId.parsePeer(member).getEndpoint(), rpc, request)
                     .join();
         } catch (CompletionException e) {
             throw e.getCause() instanceof ServiceException refusal ? refusal : e;
@@ -220,21 +224,8 @@ public final class ClusterClient implements AutoCloseable {
      * have to lie in one slot.
      */
     public void divide(int shards) {
-        Struct unused = ask(Membership.DIVIDE, Fields.of("count", shards));
+        var unused = ask(MembershipProtocol.DIVIDE, new SplitRequest(shards));
     }
-
-    /**
-     * What is known of nodes that are lost, and what the cluster would lose if it went on without them.
-     *
-     * @param nodes that answer
-     * @param lost the others
-     * @param last when what was written that is here, in milliseconds since 1970
-     * @param missing how many entries of the log the others had more when they were last heard, at least
-     * @param silentMillis how long ago that was
-     * @param shards the numbers of those of which no replica is left
-     */
-    public record Loss(
-            List<String> nodes, List<String> lost, long last, long missing, long silentMillis, List<String> shards) {}
 
     /**
      * Has the cluster go on without the nodes that do not answer; they never take part again.
@@ -242,14 +233,7 @@ public final class ClusterClient implements AutoCloseable {
      * @param confirmed whether this is to be done; else it is only said what it would cost
      */
     public Loss recover(boolean confirmed) {
-        Struct found = ask(Recovery.RECOVER, Fields.of("confirmed", confirmed));
-        return new Loss(
-                Fields.texts(found, "nodes"),
-                Fields.texts(found, "lost"),
-                Fields.number(found, "last"),
-                Fields.number(found, "missing"),
-                Fields.number(found, "silent"),
-                Fields.texts(found, "shards"));
+        return ask(RecoveryProtocol.RECOVER, new RecoverRequest(confirmed));
     }
 
     /**
@@ -257,7 +241,7 @@ public final class ClusterClient implements AutoCloseable {
      * one end it.
      */
     public void primary(String region) {
-        Struct unused = ask(Membership.PRIMARY, Fields.of("region", region));
+        var unused = ask(MembershipProtocol.PRIMARY, new PrimaryRegion(region));
     }
 
     @Override

@@ -2,7 +2,6 @@ package io.stave.server.cluster;
 
 import com.alipay.sofa.jraft.conf.Configuration;
 import com.alipay.sofa.jraft.entity.PeerId;
-import com.google.protobuf.Struct;
 import io.stave.Stave;
 import io.stave.engine.io.DurableFiles;
 import io.stave.server.backup.PrivateDirectory;
@@ -15,6 +14,9 @@ import io.stave.server.cluster.group.ReplicaMachine;
 import io.stave.server.cluster.machine.Directories;
 import io.stave.server.cluster.machine.Machine;
 import io.stave.server.cluster.members.Invitation;
+import io.stave.server.cluster.members.MembershipProtocol;
+import io.stave.server.cluster.members.MembershipProtocol.JoinRequest;
+import io.stave.server.cluster.members.MembershipProtocol.JoinResponse;
 import io.stave.server.cluster.node.Epochs;
 import io.stave.server.cluster.node.NodeDirectory;
 import io.stave.server.cluster.node.NodeFile;
@@ -22,7 +24,6 @@ import io.stave.server.cluster.node.NodeFile.State;
 import io.stave.server.cluster.route.Regions;
 import io.stave.server.cluster.wire.Authority;
 import io.stave.server.cluster.wire.Control;
-import io.stave.server.cluster.wire.Fields;
 import io.stave.server.cluster.wire.Network;
 import io.stave.server.replica.ReplicaChanges;
 import io.stave.server.replica.ReplicaState;
@@ -114,7 +115,7 @@ public final class Founding {
         if (address != null) {
             requireFree(address);
         }
-        Struct answer;
+        JoinResponse answer;
         PeerId self;
         try (Network network = new Network(null, invitation.forClient())) {
             answer = ask(new Control(network), invitation);
@@ -130,27 +131,27 @@ public final class Founding {
         }
         Base64.Decoder decoder = Base64.getDecoder();
         Path next = begin(data);
-        Authority.of(decoder.decode(Fields.text(answer, "certificate")), decoder.decode(Fields.text(answer, "key")))
+        Authority.of(decoder.decode(answer.certificate()), decoder.decode(answer.key()))
                 .write(next);
         end(
                 data,
                 next,
                 new NodeFile(
                         self,
-                        NodeFile.peers(Fields.texts(answer, "members")),
-                        Fields.text(answer, "replaces"),
+                        NodeFile.peers(answer.members()),
+                        answer.replaces(),
                         State.JOINING,
-                        Epochs.NONE.heard(answer)));
+                        Epochs.NONE.heard(answer.epoch())));
     }
 
     /** All nodes may be started together, so that the other one may need a while. */
-    private static Struct ask(Control control, Invitation invitation) {
-        Struct request = Forms.addTo(Fields.of("secret", Base64.getEncoder().encodeToString(invitation.secret())));
+    private static JoinResponse ask(Control control, Invitation invitation) {
+        JoinRequest request = new JoinRequest(Base64.getEncoder().encodeToString(invitation.secret()), Forms.LATEST);
         long deadline = System.nanoTime() + PATIENCE.toNanos();
         boolean waiting = false;
         while (true) {
             try {
-                return control.ask(invitation.member().getEndpoint(), Control.JOIN, request)
+                return control.ask(invitation.member().getEndpoint(), MembershipProtocol.JOIN, request)
                         .join();
             } catch (CompletionException e) {
                 if (!(e.getCause() instanceof ServiceException refusal)

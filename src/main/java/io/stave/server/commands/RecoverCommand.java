@@ -3,7 +3,7 @@ package io.stave.server.commands;
 import io.stave.cli.terminal.Terminal;
 import io.stave.cli.terminal.Units;
 import io.stave.server.cluster.ClusterClient;
-import io.stave.server.cluster.ClusterClient.Loss;
+import io.stave.server.cluster.control.RecoveryProtocol.Loss;
 import io.stave.server.service.MemberState;
 import io.stave.server.service.ServiceException;
 import java.io.IOException;

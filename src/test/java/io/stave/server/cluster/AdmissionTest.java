@@ -9,12 +9,12 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.alipay.sofa.jraft.util.Endpoint;
 import com.google.protobuf.Struct;
-import io.stave.server.cluster.control.Recovery;
+import io.stave.server.cluster.control.RecoveryProtocol;
 import io.stave.server.cluster.group.Forms;
-import io.stave.server.cluster.handoff.HandOffDelivery;
+import io.stave.server.cluster.handoff.HandOffProtocol;
 import io.stave.server.cluster.members.Invitation;
-import io.stave.server.cluster.members.Members;
-import io.stave.server.cluster.members.Membership;
+import io.stave.server.cluster.members.MembershipProtocol;
+import io.stave.server.cluster.members.StateProtocol;
 import io.stave.server.cluster.node.NodeDirectory;
 import io.stave.server.cluster.node.NodeFile;
 import io.stave.server.cluster.wire.Control;
@@ -62,7 +62,9 @@ class AdmissionTest {
     }
 
     private static Struct secret(byte[] secret) {
-        return Forms.addTo(Fields.of("secret", Base64.getEncoder().encodeToString(secret)));
+        return Fields.concat(
+                Forms.encode(Forms.LATEST),
+                Fields.of("secret", Base64.getEncoder().encodeToString(secret)));
     }
 
     private static ServiceException refusal(String what, Struct fields) {
@@ -76,7 +78,8 @@ class AdmissionTest {
         assertFalse(Fields.text(ask(Control.JOIN, secret(good)), "key").isEmpty());
         byte[] wrong = good.clone();
         wrong[wrong.length - 1]++;
-        for (Struct request : List.of(secret(wrong), secret(new byte[0]), Forms.addTo(Fields.of()))) {
+        for (Struct request :
+                List.of(secret(wrong), secret(new byte[0]), Fields.concat(Forms.encode(Forms.LATEST), Fields.of()))) {
             String why = String.valueOf(refusal(Control.JOIN, request).getMessage());
             assertTrue(why.contains("the secret is not of this cluster"), why);
         }
@@ -136,7 +139,11 @@ class AdmissionTest {
     /** The connection ends: an answer that refuses would come from whoever carries these out. */
     @Test
     void whoHasNoCertificateCanAskForNothingElse() {
-        for (String request : List.of(Membership.REMOVE, Members.STATE, Recovery.RECOVER, HandOffDelivery.LIST)) {
+        for (String request : List.of(
+                MembershipProtocol.REMOVE.name(),
+                StateProtocol.STATE.name(),
+                RecoveryProtocol.RECOVER.name(),
+                HandOffProtocol.LIST.name())) {
             assertNotNull(refusal(request, secret(invitation.secret())).getCause(), request);
         }
         assertEquals(1, node.members().size());

@@ -11,7 +11,7 @@ import com.alipay.sofa.jraft.rpc.RpcProcessor;
 import com.alipay.sofa.jraft.rpc.RpcRequests.AppendEntriesRequest;
 import com.google.protobuf.Struct;
 import io.stave.server.cluster.group.Forms;
-import io.stave.server.cluster.members.Members;
+import io.stave.server.cluster.members.StateProtocol;
 import io.stave.server.cluster.node.NodeDirectory;
 import io.stave.server.cluster.wire.Authority;
 import io.stave.server.cluster.wire.Control;
@@ -51,7 +51,7 @@ class DowngradeTest extends TestNodes {
         AtomicInteger appends = new AtomicInteger();
         try (Network old = new Network(authority.issue(name.getIp()))) {
             Control control = new Control(old);
-            control.serve(Members.STATE, asker -> CompletableFuture.completedFuture(report));
+            control.serve(StateProtocol.STATE.name(), asker -> CompletableFuture.completedFuture(report));
             Listener listener = new Listener(old, name.getEndpoint());
             listener.registerProcessor(control);
             listener.registerProcessor(new RpcProcessor<AppendEntriesRequest>() {
@@ -75,7 +75,7 @@ class DowngradeTest extends TestNodes {
                     seen(name).problem().contains("feature version 4"),
                     seen(name).problem());
             CompletableFuture<Struct> asked =
-                    control.ask(nodes.get(0).member().self().getEndpoint(), Members.STATE, report);
+                    control.ask(nodes.get(0).member().self().getEndpoint(), StateProtocol.STATE.name(), report);
             assertTrue(assertThrows(ExecutionException.class, asked::get)
                     .getMessage()
                     .contains("is refused"));

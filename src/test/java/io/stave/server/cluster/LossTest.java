@@ -12,11 +12,11 @@ import com.alipay.sofa.jraft.Node;
 import com.alipay.sofa.jraft.NodeManager;
 import com.alipay.sofa.jraft.entity.PeerId;
 import com.google.protobuf.Struct;
-import io.stave.server.cluster.ClusterClient.Loss;
-import io.stave.server.cluster.control.Recovery;
+import io.stave.server.cluster.control.RecoveryProtocol;
+import io.stave.server.cluster.control.RecoveryProtocol.Loss;
 import io.stave.server.cluster.group.Leadership;
 import io.stave.server.cluster.machine.Directories;
-import io.stave.server.cluster.members.Members;
+import io.stave.server.cluster.members.StateProtocol;
 import io.stave.server.cluster.node.NodeDirectory;
 import io.stave.server.cluster.node.NodeFile;
 import io.stave.server.cluster.route.LocalShard;
@@ -60,13 +60,16 @@ class LossTest extends TestNodes {
         String self = node.member().self().toString();
         List<String> others = List.of("127.0.0.1:1:5", "127.0.0.1:2:6");
         Struct begun = MembershipTest.ask(
-                node, node, Recovery.BEGIN, Fields.of("epoch", 1, "members", List.of(self), "lost", others));
+                node,
+                node,
+                RecoveryProtocol.BEGIN_EPOCH.name(),
+                Fields.of("epoch", 1, "members", List.of(self), "lost", others));
         assertTrue(begun.containsFields("last"));
         Struct smaller = Fields.of("epoch", 1, "members", List.of("a:1:5"), "lost", List.of(self, "b:2:6", "c:3:7"));
-        Struct unused = MembershipTest.ask(node, node, Members.STATE, smaller);
+        Struct unused = MembershipTest.ask(node, node, StateProtocol.STATE.name(), smaller);
         assertFalse(node.health().problems().toString().contains("gone on without"));
         Struct larger = Fields.of("epoch", 1, "members", others, "lost", List.of(self));
-        Struct unusedToo = MembershipTest.ask(node, node, Members.STATE, larger);
+        Struct unusedToo = MembershipTest.ask(node, node, StateProtocol.STATE.name(), larger);
         until(() -> node.health().problems().toString().contains("gone on without this node"));
     }
 

@@ -14,6 +14,7 @@ import com.google.protobuf.Struct;
 import io.stave.server.cluster.group.Forms;
 import io.stave.server.cluster.machine.Directories;
 import io.stave.server.cluster.members.Membership;
+import io.stave.server.cluster.members.StateProtocol.Introduction;
 import io.stave.server.cluster.node.NodeDirectory;
 import io.stave.server.cluster.node.NodeFile;
 import io.stave.server.cluster.wire.Control;
@@ -124,7 +125,7 @@ class MembershipTest extends TestNodes {
         grow(2);
         awaitSilence(0);
         for (ReplicatedStore node : nodes) {
-            Struct twin = Forms.addTo(Fields.of("name", address(node) + ":5"));
+            Struct twin = Fields.concat(Forms.encode(Forms.LATEST), Fields.of("name", address(node) + ":5"));
             assertThrows(CompletionException.class, () -> ask(nodes.get(0), node, "add", twin));
         }
         assertEquals(nodes.size(), nodes.get(0).member().members().size());
@@ -156,7 +157,7 @@ class MembershipTest extends TestNodes {
                 () -> nodes.get(0).member(),
                 Runnable::run);
         synchronized (membership) {
-            assertTrue(CompletableFuture.supplyAsync(() -> membership.meets(Fields.of("epoch", 0)))
+            assertTrue(CompletableFuture.supplyAsync(() -> membership.meets(Introduction.decode(Fields.of("epoch", 0))))
                     .get(1, TimeUnit.MINUTES));
         }
     }

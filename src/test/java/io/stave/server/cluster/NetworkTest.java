@@ -27,9 +27,9 @@ import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelInboundHandlerAdapter;
 import io.stave.engine.io.ChildJvm;
 import io.stave.engine.io.ChildJvm.Outcome;
-import io.stave.server.cluster.control.Recovery;
+import io.stave.server.cluster.control.RecoveryProtocol;
 import io.stave.server.cluster.members.Invitation;
-import io.stave.server.cluster.members.Membership;
+import io.stave.server.cluster.members.MembershipProtocol;
 import io.stave.server.cluster.node.NodeFile;
 import io.stave.server.cluster.wire.Authority;
 import io.stave.server.cluster.wire.Control;
@@ -446,10 +446,11 @@ public class NetworkTest {
     void whoIsOfAnotherEpochIsRefusedAndStaysConnected() throws Exception {
         CompletableFuture<Struct> begun = new CompletableFuture<>();
         Control control = new Control(server);
-        control.serve(Recovery.BEGIN, request -> begun);
+        control.serve(RecoveryProtocol.BEGIN_EPOCH.name(), request -> begun);
         listener.registerProcessor(control);
         try (Network client = new Network(NODE)) {
-            CompletableFuture<Struct> answer = new Control(client).ask(at, Recovery.BEGIN, Fields.of());
+            CompletableFuture<Struct> answer =
+                    new Control(client).ask(at, RecoveryProtocol.BEGIN_EPOCH.name(), Fields.of());
             assertEquals(7, ((ErrorResponse) ask(client, vote("127.0.0.1:5"))).getErrorCode());
             server.renew(AUTHORITY.issue("127.0.0.1", 1));
             assertEquals(
@@ -505,7 +506,7 @@ public class NetworkTest {
         PeerId self = new PeerId("127.0.0.1", at.getPort());
         Invitation invitation = Invitation.of(AUTHORITY, self, "", Instant.now());
         Control control = new Control(server);
-        for (String served : List.of(Control.JOIN, Membership.REMOVE)) {
+        for (String served : List.of(Control.JOIN, MembershipProtocol.REMOVE.name())) {
             control.serve(served, CompletableFuture::completedFuture);
         }
         listener.registerProcessor(control);
@@ -516,7 +517,7 @@ public class NetworkTest {
                     "x",
                     Fields.text(
                             asking.ask(at, Control.JOIN, Fields.of("a", "x")).get(), "a"));
-            assertThrows(ExecutionException.class, () -> asking.ask(at, Membership.REMOVE, Fields.of())
+            assertThrows(ExecutionException.class, () -> asking.ask(at, MembershipProtocol.REMOVE.name(), Fields.of())
                     .get());
             assertThrows(Exception.class, () -> ask(client, PING));
         }

@@ -7,8 +7,8 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.alipay.sofa.jraft.entity.PeerId;
 import com.google.protobuf.Struct;
-import io.stave.server.cluster.ClusterClient.Loss;
-import io.stave.server.cluster.control.Recovery;
+import io.stave.server.cluster.control.RecoveryProtocol;
+import io.stave.server.cluster.control.RecoveryProtocol.Loss;
 import io.stave.server.cluster.node.NodeFile;
 import io.stave.server.cluster.route.LocalShard;
 import io.stave.server.cluster.route.Regions;
@@ -141,7 +141,10 @@ class RegionsTest extends TestNodes {
             PeerId self = nodes.get(1).member().self();
             List<PeerId> left = List.of(nodes.get(0).member().self(), self);
             Struct begun = new Control(nodes.get(0).network())
-                    .ask(self.getEndpoint(), Recovery.BEGIN, Fields.of("epoch", 1, "members", NodeFile.names(left)))
+                    .ask(
+                            self.getEndpoint(),
+                            RecoveryProtocol.BEGIN_EPOCH.name(),
+                            Fields.of("epoch", 1, "members", NodeFile.names(left)))
                     .join();
             assertTrue(begun.containsFields("last"));
             Loss loss = client.recover(true);

@@ -8,7 +8,6 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.alipay.sofa.jraft.entity.PeerId;
-import com.google.protobuf.Struct;
 import io.stave.Options;
 import io.stave.Stave;
 import io.stave.server.cluster.control.Placement;
@@ -17,11 +16,12 @@ import io.stave.server.cluster.group.ReplicaMachine;
 import io.stave.server.cluster.machine.Machine;
 import io.stave.server.cluster.node.NodeDirectory;
 import io.stave.server.cluster.route.LocalShard;
-import io.stave.server.cluster.route.LocalShards;
+import io.stave.server.cluster.route.ReplicaProtocol;
+import io.stave.server.cluster.route.ReplicaProtocol.ReplicaChange;
 import io.stave.server.cluster.route.ShardMap;
 import io.stave.server.cluster.route.ShardState;
 import io.stave.server.cluster.wire.Control;
-import io.stave.server.cluster.wire.Fields;
+import io.stave.server.cluster.wire.ControlRpc;
 import io.stave.server.replica.Replica;
 import io.stave.server.service.Command.Add;
 import io.stave.server.service.Command.Put;
@@ -70,13 +70,16 @@ class ShardReplicasTest extends TestNodes {
     }
 
     /** Asks a node for a change of its replicas, as the coordinator does; returns when what came before is done too. */
-    private void tell(int node, String what, int shard) {
+    private void tell(int node, ControlRpc<ReplicaChange, ?> what, int shard) {
         tell(node, what, shard, address(node) + ":7");
     }
 
-    private void tell(int node, String what, int shard, String name) {
-        Struct unused = new Control(nodes.get(node).network())
-                .ask(nodes.get(node).member().self().getEndpoint(), what, Fields.of("shard", shard, "name", name))
+    private void tell(int node, ControlRpc<ReplicaChange, ?> what, int shard, String name) {
+        var unused = new Control(nodes.get(node).network())
+                .ask(
+                        nodes.get(node).member().self().getEndpoint(),
+                        what,
+                        new ReplicaChange(shard, PeerId.parsePeer(name), false))
                 .join();
     }
 
@@ -93,16 +96,16 @@ class ShardReplicasTest extends TestNodes {
         divideOnce();
         until(() ->
                 has(nodes.get(0), 2) && here(2).isMember() && here(2).member().isLed());
-        tell(0, LocalShards.DROP, 2, here(2).context().self().toString());
+        tell(0, ReplicaProtocol.DROP, 2, here(2).context().self().toString());
         assertTrue(has(nodes.get(0), 2), "its leader counts on it");
-        tell(0, LocalShards.HOST, 99);
-        tell(0, LocalShards.DROP, 99, address(0) + ":8");
+        tell(0, ReplicaProtocol.HOST, 99);
+        tell(0, ReplicaProtocol.DROP, 99, address(0) + ":8");
         LocalShard empty = here(99);
         assertThrows(
                 CompletionException.class,
                 () -> empty.read(Consistency.ONE, Replica::applied).join(),
                 "it has no data yet");
-        tell(0, LocalShards.DROP, 99);
+        tell(0, ReplicaProtocol.DROP, 99);
         assertFalse(has(nodes.get(0), 99));
     }
 
@@ -134,8 +137,8 @@ class ShardReplicasTest extends TestNodes {
         // As long as one is missing, all can still be made from the data that was divided.
         assertFalse(nodes.get(spare).member().replica().offspring().isEmpty());
         restart(spare);
-        tell(spare, LocalShards.DROP, 99);
-        tell(spare, LocalShards.DROP, 99);
+        tell(spare, ReplicaProtocol.DROP, 99);
+        tell(spare, ReplicaProtocol.DROP, 99);
         assertFalse(has(nodes.get(spare), 2));
         nodes.set(late, open(late));
         until(() -> has(nodes.get(late), 2));
@@ -186,7 +189,7 @@ class ShardReplicasTest extends TestNodes {
         join();
         until(() -> has(nodes.get(2), 2) && isMember(2));
         join();
-        tell(3, LocalShards.HOST, 2);
+        tell(3, ReplicaProtocol.HOST, 2);
         assertTrue(has(nodes.get(3), 2));
         assertNotNull(nodes.get(3).get(key("a"), Consistency.ONE).join());
         assertNotNull(nodes.get(3).get(key("a"), Consistency.QUORUM).join());
@@ -327,7 +330,7 @@ class ShardReplicasTest extends TestNodes {
         replica(0).context().damaged("a flipped bit");
         assertEquals(
                 "shard 2: its disk has returned damaged data: a flipped bit",
-                Fields.text(ShardState.encode(replica(0)), "problem"));
+                ShardState.of(replica(0)).problem());
         assertFalse(replica(0).supervisor().isStopped());
     }
 

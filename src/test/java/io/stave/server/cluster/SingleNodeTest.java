@@ -9,7 +9,7 @@ import com.alipay.sofa.jraft.entity.LogId;
 import com.alipay.sofa.jraft.entity.PeerId;
 import com.alipay.sofa.jraft.util.Endpoint;
 import com.google.protobuf.Struct;
-import io.stave.server.cluster.control.Recovery;
+import io.stave.server.cluster.control.RecoveryProtocol;
 import io.stave.server.cluster.group.ClusterClock;
 import io.stave.server.cluster.group.Comparison.Result;
 import io.stave.server.cluster.group.GroupContext;
@@ -63,7 +63,7 @@ class SingleNodeTest extends TestNodes {
         String self = nodes.get(0).member().self().toString();
         Struct begin = Fields.of("epoch", 1, "members", List.of(self), "lost", List.of("127.0.0.1:1:5"));
         Struct begun = new Control(nodes.get(0).network())
-                .ask(nodes.get(0).member().self().getEndpoint(), Recovery.BEGIN, begin)
+                .ask(nodes.get(0).member().self().getEndpoint(), RecoveryProtocol.BEGIN_EPOCH.name(), begin)
                 .get(1, TimeUnit.MINUTES);
         assertTrue(begun.containsFields("last"));
         assertTrue(put() > 1L << 40);
@@ -86,7 +86,8 @@ class SingleNodeTest extends TestNodes {
                 "",
                 false,
                 new Result(0, ""),
-                0));
+                0,
+                true));
     }
 
     /** Or a write that this node has taken alone would wait until another node leads. */
@@ -128,7 +129,8 @@ class SingleNodeTest extends TestNodes {
                     "",
                     false,
                     new Result(0, ""),
-                    0);
+                    0,
+                    true);
             shards.replicas(Map.of(leader.getEndpoint(), List.of(said)));
             assertEquals(slots == Slots.COUNT, shards.version(2) >= known + 9_000);
         }

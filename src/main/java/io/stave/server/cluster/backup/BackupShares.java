@@ -1,17 +1,18 @@
 package io.stave.server.cluster.backup;
 
-import com.google.protobuf.Struct;
 import io.stave.server.backup.BackupException;
 import io.stave.server.backup.Repository;
 import io.stave.server.backup.ShardUpload;
 import io.stave.server.backup.ShardUpload.Stored;
 import io.stave.server.backup.StoredShard;
+import io.stave.server.cluster.backup.BackupProtocol.ShareRequest;
+import io.stave.server.cluster.backup.BackupProtocol.ShareStatus;
+import io.stave.server.cluster.backup.BackupProtocol.Step;
 import io.stave.server.cluster.group.Member;
 import io.stave.server.cluster.machine.Directories;
 import io.stave.server.cluster.route.LocalShard;
 import io.stave.server.cluster.route.Shards;
 import io.stave.server.cluster.wire.Control;
-import io.stave.server.cluster.wire.Fields;
 import io.stave.server.cluster.wire.Network;
 import io.stave.server.replica.Replica;
 import io.stave.server.service.KeyValueService.Consistency;
@@ -38,22 +39,6 @@ import org.jspecify.annotations.Nullable;
  * for ten minutes, this node gives up.
  */
 public final class BackupShares implements AutoCloseable {
-
-    /** The request; its field {@link #STEP} says how far the node is to go. */
-    static final String BACKUP = "backup";
-
-    static final String STEP = "step";
-
-    /** How far a node is. */
-    enum Step {
-        COPYING,
-        COPIED,
-        STORING,
-        STORED,
-        FAILED,
-        /** The copies and what keeps the stored files are not needed any more. */
-        ENDED
-    }
 
     private static final Logger LOG = System.getLogger("io.stave");
 
@@ -82,29 +67,23 @@ public final class BackupShares implements AutoCloseable {
         } catch (IOException e) {
             LOG.log(Level.WARNING, "what backups have left behind cannot be deleted: " + e.getMessage());
         }
-        control.serve(BACKUP, request -> CompletableFuture.completedFuture(answer(request)));
+        control.serve(BackupProtocol.BACKUP, request -> CompletableFuture.completedFuture(answer(request)));
     }
 
-    private Struct answer(Struct request) {
-        String run = Fields.text(request, "run");
-        Step wanted = Step.valueOf(Fields.text(request, STEP));
-        Share share = wanted == Step.COPIED ? shares.computeIfAbsent(run, id -> begin(id, request)) : shares.get(run);
+    private ShareStatus answer(ShareRequest request) {
+        Share share = request.step() == Step.COPIED
+                ? shares.computeIfAbsent(request.run(), run -> begin(request))
+                : shares.get(request.run());
         if (share == null) {
-            return failure("", "this node has started again meanwhile");
+            return ShareStatus.failed("", "this node has started again meanwhile");
         }
-        return share.answer(wanted, Fields.text(request, "target"));
+        return share.answer(request.step(), request.target());
     }
 
-    private Share begin(String run, Struct request) {
-        List<Integer> numbers =
-                Fields.texts(request, "shards").stream().map(Integer::valueOf).toList();
-        Share share = new Share(run, Fields.text(request, "server"), numbers);
+    private Share begin(ShareRequest request) {
+        Share share = new Share(request.run(), request.server(), request.shards());
         share.thread.start();
         return share;
-    }
-
-    private static Struct failure(String reason, String message) {
-        return Fields.of(STEP, Step.FAILED, "reason", reason, "problem", message);
     }
 
     /** What this node stores of one backup. */
@@ -124,7 +103,7 @@ public final class BackupShares implements AutoCloseable {
         private long done;
         private long total;
         private Stored stored = new Stored("", 0, 0);
-        private @Nullable Struct failure;
+        private @Nullable ShareStatus failure;
 
         Share(String run, String server, List<Integer> numbers) {
             this.run = run;
@@ -132,7 +111,7 @@ public final class BackupShares implements AutoCloseable {
             this.numbers = numbers;
         }
 
-        synchronized Struct answer(Step wanted, String where) {
+        synchronized ShareStatus answer(Step wanted, String where) {
             asked = System.nanoTime();
             requests++;
             if (wanted == Step.STORED) {
@@ -145,27 +124,12 @@ public final class BackupShares implements AutoCloseable {
                 }
             }
             notifyAll();
-            return failure != null
-                    ? failure
-                    : Fields.of(
-                            STEP,
-                            step,
-                            "done",
-                            done,
-                            "total",
-                            total,
-                            "list",
-                            stored.list(),
-                            "files",
-                            stored.files(),
-                            "bytes",
-                            stored.bytes(),
-                            "slots",
-                            step == Step.COPYING
-                                    ? List.of()
-                                    : copies.keySet().stream()
-                                            .map(shard -> Fields.of("from", shard.from(), "to", shard.to()))
-                                            .toList());
+            List<Slots> slots = step == Step.COPYING
+                    ? List.of()
+                    : copies.keySet().stream()
+                            .map(shard -> new Slots(shard.from(), shard.to()))
+                            .toList();
+            return failure != null ? failure : new ShareStatus(step, done, total, stored, slots, "", "");
         }
 
         private synchronized void reach(Step next) {
@@ -173,7 +137,7 @@ public final class BackupShares implements AutoCloseable {
             step = next;
         }
 
-        private synchronized void fail(Struct why) {
+        private synchronized void fail(ShareStatus why) {
             failure = why;
         }
 
@@ -209,10 +173,10 @@ public final class BackupShares implements AutoCloseable {
             } catch (CancellationException | InterruptedException e) {
                 // That is how all of them end.
             } catch (BackupException e) {
-                fail(failure(e.reason().name(), String.valueOf(e.getMessage())));
+                fail(ShareStatus.failed(e.reason().name(), String.valueOf(e.getMessage())));
             } catch (IOException | RuntimeException e) {
                 Throwable cause = ServiceException.cause(e);
-                fail(failure("", String.valueOf(cause.getMessage())));
+                fail(ShareStatus.failed("", String.valueOf(cause.getMessage())));
             }
             boolean unused = Thread.interrupted();
             try {
@@ -285,7 +249,7 @@ public final class BackupShares implements AutoCloseable {
     @Override
     public void close() {
         for (Share share : List.copyOf(shares.values())) {
-            Struct unused = share.answer(Step.ENDED, "");
+            ShareStatus unused = share.answer(Step.ENDED, "");
             try {
                 share.thread.join(CLOSING_MILLIS);
             } catch (InterruptedException e) {

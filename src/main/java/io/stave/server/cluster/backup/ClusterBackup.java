@@ -1,7 +1,6 @@
 package io.stave.server.cluster.backup;
 
 import com.alipay.sofa.jraft.util.Endpoint;
-import com.google.protobuf.Struct;
 import io.stave.server.backup.Backup;
 import io.stave.server.backup.BackupException;
 import io.stave.server.backup.BackupException.Reason;
@@ -10,14 +9,15 @@ import io.stave.server.backup.Repository;
 import io.stave.server.backup.ShardUpload;
 import io.stave.server.backup.ShardUpload.Stored;
 import io.stave.server.backup.Upload;
-import io.stave.server.cluster.backup.BackupShares.Step;
+import io.stave.server.cluster.backup.BackupProtocol.ShareRequest;
+import io.stave.server.cluster.backup.BackupProtocol.ShareStatus;
+import io.stave.server.cluster.backup.BackupProtocol.Step;
 import io.stave.server.cluster.group.GroupContext;
 import io.stave.server.cluster.members.Members;
 import io.stave.server.cluster.route.ShardMap.Part;
 import io.stave.server.cluster.route.ShardState;
 import io.stave.server.cluster.route.Shards;
 import io.stave.server.cluster.wire.Control;
-import io.stave.server.cluster.wire.Fields;
 import io.stave.server.service.ServiceException;
 import io.stave.server.service.Slots;
 import java.io.IOException;
@@ -36,6 +36,7 @@ import java.util.concurrent.CancellationException;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.ThreadLocalRandom;
+import java.util.function.ToLongFunction;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -128,9 +129,9 @@ public final class ClusterBackup {
     }
 
     /** Finds a node for each shard. */
-    private Map<Endpoint, List<String>> plan(Map<Integer, String> before) {
+    private Map<Endpoint, List<Integer>> plan(Map<Integer, String> before) {
         Map<Endpoint, List<ShardState>> replicas = members.replicas();
-        Map<Endpoint, List<String>> plan = new HashMap<>();
+        Map<Endpoint, List<Integer>> plan = new HashMap<>();
         for (Part part : shards.refresh().shards()) {
             Endpoint node = able(part.number(), replicas).stream()
                     .min(Comparator.comparing((Endpoint one) -> failed.contains(one))
@@ -138,7 +139,7 @@ public final class ClusterBackup {
                             .thenComparing(
                                     one -> plan.getOrDefault(one, List.of()).size()))
                     .orElseThrow(() -> unavailable("no node is known to have all of shard " + part.number()));
-            plan.computeIfAbsent(node, one -> new ArrayList<>()).add(Integer.toString(part.number()));
+            plan.computeIfAbsent(node, one -> new ArrayList<>()).add(part.number());
         }
         return plan;
     }
@@ -166,19 +167,18 @@ public final class ClusterBackup {
                         .toList();
     }
 
-    private Upload.Result attempt(Map<Endpoint, List<String>> plan, Path data, Duration keep) throws IOException {
+    private Upload.Result attempt(Map<Endpoint, List<Integer>> plan, Path data, Duration keep) throws IOException {
         Instant time = Instant.ofEpochMilli(members.now());
         String run = String.format("%016x", ThreadLocalRandom.current().nextLong());
         try {
-            Collection<Struct> copied = reach(Step.COPIED, run, plan);
+            List<Slots> copied = reach(Step.COPIED, run, plan).stream()
+                    .flatMap(node -> node.slots().stream())
+                    .toList();
             if (!isWhole(copied)) {
                 throw unavailable("a shard is being divided");
             }
             List<Stored> stored = reach(Step.STORED, run, plan).stream()
-                    .map(node -> new Stored(
-                            Fields.text(node, "list"),
-                            (int) Fields.number(node, "files"),
-                            Fields.number(node, "bytes")))
+                    .map(ShareStatus::stored)
                     .toList();
             return ShardUpload.complete(repository, time, server, self.toString(), data, keep, stored);
         } finally {
@@ -188,41 +188,30 @@ public final class ClusterBackup {
         }
     }
 
-    private CompletableFuture<Struct> ask(Endpoint node, Step step, String run, List<String> numbers) {
+    private CompletableFuture<ShareStatus> ask(Endpoint node, Step step, String run, List<Integer> numbers) {
         return control.ask(
-                node,
-                BackupShares.BACKUP,
-                Fields.of(
-                        "run",
-                        run,
-                        BackupShares.STEP,
-                        step,
-                        "shards",
-                        numbers,
-                        "server",
-                        server,
-                        "target",
-                        repository.address()));
+                node, BackupProtocol.BACKUP, new ShareRequest(run, step, numbers, server, repository.address()));
     }
 
     /** Asks all nodes until each has come so far; returns their last answers. */
-    private Collection<Struct> reach(Step wanted, String run, Map<Endpoint, List<String>> plan) {
-        Map<Endpoint, Struct> answers = new HashMap<>();
+    private Collection<ShareStatus> reach(Step wanted, String run, Map<Endpoint, List<Integer>> plan) {
+        Map<Endpoint, ShareStatus> answers = new HashMap<>();
         long pause = SHORTEST_LOOK_MILLIS;
         while (true) {
-            Map<Endpoint, CompletableFuture<Struct>> asked = new HashMap<>();
+            Map<Endpoint, CompletableFuture<ShareStatus>> asked = new HashMap<>();
             plan.forEach((node, numbers) -> asked.put(node, ask(node, wanted, run, numbers)));
             asked.forEach((node, answer) -> {
-                Struct said = answer(node, answer);
+                ShareStatus said = answer(node, answer);
                 if (said != null) {
                     answers.put(node, said);
                 }
             });
             if (wanted == Step.STORED) {
-                progress.at(sum(answers, "done"), sum(answers, "total"));
+                progress.at(sum(answers, ShareStatus::done), sum(answers, ShareStatus::total));
             }
             if (answers.size() == plan.size()
-                    && answers.values().stream().allMatch(answer -> step(answer).compareTo(wanted) >= 0)) {
+                    && answers.values().stream()
+                            .allMatch(answer -> answer.step().compareTo(wanted) >= 0)) {
                 return answers.values();
             }
             sleep(pause);
@@ -230,19 +219,13 @@ public final class ClusterBackup {
         }
     }
 
-    private static long sum(Map<Endpoint, Struct> answers, String field) {
-        return answers.values().stream()
-                .mapToLong(answer -> Fields.number(answer, field))
-                .sum();
-    }
-
-    private static Step step(Struct answer) {
-        return Step.valueOf(Fields.text(answer, BackupShares.STEP));
+    private static long sum(Map<Endpoint, ShareStatus> answers, ToLongFunction<ShareStatus> field) {
+        return answers.values().stream().mapToLong(field).sum();
     }
 
     /** What a node has said; null if it may still answer the next time. */
-    private @Nullable Struct answer(Endpoint node, CompletableFuture<Struct> asked) {
-        Struct answer;
+    private @Nullable ShareStatus answer(Endpoint node, CompletableFuture<ShareStatus> asked) {
+        ShareStatus answer;
         try {
             answer = asked.get();
         } catch (InterruptedException e) {
@@ -257,11 +240,11 @@ public final class ClusterBackup {
             }
             return null;
         }
-        if (step(answer) != Step.FAILED) {
+        if (answer.step() != Step.FAILED) {
             return answer;
         }
-        String problem = node + ": " + Fields.text(answer, "problem");
-        String reason = Fields.text(answer, "reason");
+        String problem = node + ": " + answer.problem();
+        String reason = answer.reason();
         if (!reason.isEmpty() && !reason.equals(Reason.NO_CHECKPOINT.name())) {
             throw new BackupException(
                     Stream.of(Reason.values())
@@ -274,18 +257,15 @@ public final class ClusterBackup {
         throw unavailable(problem);
     }
 
-    /** Whether some copies together have each slot, and none twice. */
-    static boolean isWhole(Collection<Struct> copied) {
-        List<Struct> slots = copied.stream()
-                .flatMap(node -> Fields.structs(node, "slots").stream())
-                .sorted(Comparator.comparingLong(range -> Fields.number(range, "from")))
-                .toList();
-        long next = 0;
-        for (Struct range : slots) {
-            if (Fields.number(range, "from") != next) {
+    /** Whether the copies cover every slot exactly once. */
+    static boolean isWhole(List<Slots> copied) {
+        int next = 0;
+        for (Slots range :
+                copied.stream().sorted(Comparator.comparingInt(Slots::from)).toList()) {
+            if (range.from() != next) {
                 return false;
             }
-            next = Fields.number(range, "to");
+            next = range.to();
         }
         return next == Slots.COUNT;
     }

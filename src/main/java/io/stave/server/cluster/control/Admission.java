@@ -7,8 +7,20 @@ import io.stave.server.cluster.group.Forms;
 import io.stave.server.cluster.group.GroupContext;
 import io.stave.server.cluster.group.Member;
 import io.stave.server.cluster.members.Invitation;
-import io.stave.server.cluster.members.Members;
 import io.stave.server.cluster.members.Membership;
+import io.stave.server.cluster.members.MembershipProtocol;
+import io.stave.server.cluster.members.MembershipProtocol.Candidate;
+import io.stave.server.cluster.members.MembershipProtocol.Forwardable;
+import io.stave.server.cluster.members.MembershipProtocol.JoinRequest;
+import io.stave.server.cluster.members.MembershipProtocol.JoinResponse;
+import io.stave.server.cluster.members.MembershipProtocol.MemberStatus;
+import io.stave.server.cluster.members.MembershipProtocol.NodeName;
+import io.stave.server.cluster.members.MembershipProtocol.Removal;
+import io.stave.server.cluster.members.MembershipProtocol.ShardList;
+import io.stave.server.cluster.members.MembershipProtocol.SplitResponse;
+import io.stave.server.cluster.members.StateProtocol;
+import io.stave.server.cluster.members.StateProtocol.StateRequest;
+import io.stave.server.cluster.members.StateProtocol.StateResponse;
 import io.stave.server.cluster.node.NodeFile;
 import io.stave.server.cluster.route.Regions;
 import io.stave.server.cluster.route.RemoteShard;
@@ -16,13 +28,14 @@ import io.stave.server.cluster.route.ShardMap;
 import io.stave.server.cluster.route.Shards;
 import io.stave.server.cluster.wire.Authority;
 import io.stave.server.cluster.wire.Control;
-import io.stave.server.cluster.wire.Fields;
+import io.stave.server.cluster.wire.ControlMessage;
+import io.stave.server.cluster.wire.ControlMessage.Empty;
+import io.stave.server.cluster.wire.ControlRpc;
 import io.stave.server.service.Command.Put;
 import io.stave.server.service.Key;
 import io.stave.server.service.ServiceException;
 import io.stave.server.service.ServiceException.Reason;
 import io.stave.server.service.Transaction;
-import java.lang.System.Logger;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Base64;
@@ -31,6 +44,7 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
+import java.util.function.BiFunction;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import java.util.function.UnaryOperator;
@@ -38,8 +52,6 @@ import java.util.stream.Collectors;
 
 /** Answers nodes and people who ask for changes of the members, on the node that leads. */
 public final class Admission {
-
-    private static final Logger LOG = System.getLogger("io.stave");
 
     /** A node that joins asks again after so long: it first gets all data. */
     private static final int ANSWER_SECONDS = 3;
@@ -71,82 +83,84 @@ public final class Admission {
         this.forms = shards.home().context().node().forms();
     }
 
+    /** Registers the handlers of {@link MembershipProtocol}. */
     public void serve() {
-        control.serve(Control.JOIN, this::join);
-        control.serve(Membership.ADD, request -> atLeader(request, this::add));
-        control.serve(Membership.REMOVE, request -> atLeader(request, this::remove));
-        control.serve(Membership.FIND, request -> atLeader(request, this::find));
-        control.serve(Membership.IS_MEMBER, request -> atLeader(request, this::isMember));
-        control.serve(Membership.PRIMARY, request -> atLeader(request, this::makePrimary));
-        control.serve(Membership.DIVIDE, request -> atLeader(request, this::divide));
+        control.serve(MembershipProtocol.JOIN, this::join);
+        serveAtLeader(MembershipProtocol.ADD, this::add);
+        serveAtLeader(MembershipProtocol.REMOVE, (node, original) -> remove(node.name(), original));
+        serveAtLeader(MembershipProtocol.FIND, (node, original) -> find(node.name()));
+        serveAtLeader(MembershipProtocol.IS_MEMBER, (node, original) -> isMember(node.name()));
+        serveAtLeader(MembershipProtocol.PRIMARY, (request, original) -> makePrimary(request.region()));
+        serveAtLeader(MembershipProtocol.DIVIDE, (request, original) -> divide(request.count()));
         control.serve(
-                Membership.SHARDS, request -> CompletableFuture.completedFuture(ShardInfoForm.encode(shards.list())));
+                MembershipProtocol.SHARDS, request -> CompletableFuture.completedFuture(new ShardList(shards.list())));
     }
 
-    /** Gives the cluster's key to who has a secret. */
-    private CompletableFuture<Struct> join(Struct request) {
+    private <Q extends ControlMessage, R extends ControlMessage> void serveAtLeader(
+            ControlRpc<Q, R> rpc, BiFunction<Q, Forwardable, CompletableFuture<R>> handler) {
+        control.serve(
+                rpc.name(),
+                fields -> atLeader(
+                        new Forwardable(fields),
+                        original -> handler.apply(rpc.request().apply(fields), original)));
+    }
+
+    /** Hands the cluster's key to a caller that presents a valid invitation. */
+    private CompletableFuture<JoinResponse> join(JoinRequest request) {
         String replaced;
         try {
-            replaced = Invitation.check(
-                    Base64.getDecoder().decode(Fields.text(request, "secret")), authority, Instant.now());
+            replaced = Invitation.check(Base64.getDecoder().decode(request.secret()), authority, Instant.now());
         } catch (IllegalArgumentException e) {
             return refused(String.valueOf(e.getMessage()));
         }
-        FormAgreement.check(forms, request);
-        return CompletableFuture.completedFuture(membership
-                .epochs()
-                .addTo(Fields.of(
-                        "certificate", Base64.getEncoder().encodeToString(authority.encodedCertificate()),
-                        "key", Base64.getEncoder().encodeToString(authority.encodedKey()),
-                        "members", NodeFile.names(membership.known()),
-                        "replaces", replaced)));
+        FormAgreement.check(forms, request.featureVersion());
+        return CompletableFuture.completedFuture(new JoinResponse(
+                Base64.getEncoder().encodeToString(authority.encodedCertificate()),
+                Base64.getEncoder().encodeToString(authority.encodedKey()),
+                NodeFile.names(membership.known()),
+                replaced,
+                membership.epochs().info()));
     }
 
     private static <T> CompletableFuture<T> refused(String message) {
         return CompletableFuture.failedFuture(new ServiceException(Reason.UNAVAILABLE, message));
     }
 
-    /** Has a request answered by the node that leads, if this one does not. */
-    private CompletableFuture<Struct> atLeader(Struct request, Function<Struct, CompletableFuture<Struct>> answer) {
+    /** Runs the handler if this node is the leader, and forwards the request otherwise. */
+    private <R extends ControlMessage> CompletableFuture<Struct> atLeader(
+            Forwardable request, Function<Forwardable, CompletableFuture<R>> handler) {
         Member here = member.get();
         PeerId leader = here.leader();
         if (here.self().equals(leader)) {
-            return answer.apply(request);
+            return handler.apply(request).thenApply(ControlMessage::encode);
         }
-        if (leader == null || leader.isEmpty() || Fields.isTrue(request, "forwarded")) {
+        if (leader == null || leader.isEmpty() || request.wasForwarded()) {
             return refused("no node leads the cluster now, so nothing was done: a majority has to be up and connected");
         }
-        return control.ask(
-                        leader.getEndpoint(),
-                        Control.name(request),
-                        request.toBuilder()
-                                .putFields("forwarded", Fields.value(true))
-                                .build())
-                .exceptionallyCompose(failure -> {
-                    ServiceException refusal = RemoteShard.refusal(failure);
-                    return refusal.getCause() == null // it has answered
-                            ? CompletableFuture.failedFuture(refusal)
-                            : refused(leader.getEndpoint()
-                                    + ", which led the cluster, does not answer; repeat this in a few seconds");
-                });
+        return request.forward(control, leader.getEndpoint()).exceptionallyCompose(failure -> {
+            ServiceException refusal = RemoteShard.refusal(failure);
+            return refusal.getCause() == null // it has answered
+                    ? CompletableFuture.failedFuture(refusal)
+                    : refused(leader.getEndpoint()
+                            + ", which led the cluster, does not answer; repeat this in a few seconds");
+        });
     }
 
     /**
-     * Has a node in, and answers whether it is; to be asked again until then. Who had its address before, and whom it
-     * replaces, leaves.
+     * Adds a node and reports whether it is a member yet. A member that had its address, or that it replaces, leaves.
      */
-    private CompletableFuture<Struct> add(Struct request) {
-        PeerId peer = PeerId.parsePeer(Fields.text(request, "name"));
+    private CompletableFuture<MemberStatus> add(Candidate request, Forwardable original) {
+        PeerId peer = PeerId.parsePeer(request.name());
         if (peer == null) {
             return refused("who is to be added?");
         }
-        FormAgreement.check(forms, request);
+        FormAgreement.check(forms, request.featureVersion());
         List<PeerId> members = members();
         if (member.get().replica().get(removal(peer)) != null) {
             return members.contains(peer)
-                    ? takeOut(peer, request)
-                            .thenApply(begun -> Fields.of("member", false)) // The first try may have failed.
-                    : CompletableFuture.completedFuture(Fields.of("member", false, "removed", true));
+                    ? takeOut(peer, request.name(), original)
+                            .thenApply(begun -> new MemberStatus(false, false)) // The first try may have failed.
+                    : CompletableFuture.completedFuture(new MemberStatus(false, true));
         }
         Optional<PeerId> before = members.stream()
                 .filter(other -> other.getEndpoint().equals(peer.getEndpoint()) && !other.equals(peer))
@@ -155,14 +169,14 @@ public final class Admission {
                 ? before.map(this::makeWay).orElseGet(() -> admit(peer, request))
                 : reach(peer).thenCompose(reached -> before.map(this::makeWay).orElseGet(() -> admit(peer, request)));
         return in.completeOnTimeout(false, ANSWER_SECONDS, TimeUnit.SECONDS)
-                .thenApply(done -> Fields.of("member", done));
+                .thenApply(done -> new MemberStatus(done, false));
     }
 
     /** Checks that a new node is at its address, and the connection to it open, through which it gets the data. */
-    private CompletableFuture<Struct> reach(PeerId next) {
-        return control.ask(next.getEndpoint(), Members.STATE, membership.introduce())
+    private CompletableFuture<StateResponse> reach(PeerId next) {
+        return control.ask(next.getEndpoint(), StateProtocol.STATE, StateRequest.from(membership.introduce()))
                 .thenApply(said -> {
-                    if (!Fields.text(said, "name").equals(next.toString())) {
+                    if (!said.report().isOf(next)) {
                         throw new ServiceException(
                                 Reason.UNAVAILABLE,
                                 next.getEndpoint()
@@ -176,14 +190,14 @@ public final class Admission {
     /** Removes a member whose address a new node has; completes with false, for that node is not in yet. */
     private CompletableFuture<Boolean> makeWay(PeerId before) {
         Wishes.requireOthers(controller.state(), before);
-        return remove(before, " has come back without its data, and joins as a new member")
+        return expel(before, " has come back without its data, and joins as a new member")
                 .thenApply(removed -> false);
     }
 
-    private CompletableFuture<Boolean> admit(PeerId peer, Struct request) {
-        PeerId replaced = PeerId.parsePeer(Fields.text(request, "replaces"));
-        String region = Fields.text(request, "region");
-        int reads = Forms.of(request);
+    private CompletableFuture<Boolean> admit(PeerId peer, Candidate request) {
+        PeerId replaced = PeerId.parsePeer(request.replaces());
+        String region = request.region();
+        int reads = request.featureVersion();
         return replaced != null && members().contains(replaced) && isDivided()
                 ? controller
                         .applicants()
@@ -194,7 +208,7 @@ public final class Admission {
                 : controller.applicants().admit(peer, new Joining(region, replaced, reads));
     }
 
-    private CompletableFuture<?> remove(PeerId member, String why) {
+    private CompletableFuture<?> expel(PeerId member, String why) {
         controller.applicants().giveUp(member);
         return controller.take(state -> Wishes.remove(state, member, why));
     }
@@ -213,8 +227,8 @@ public final class Admission {
         return members;
     }
 
-    private CompletableFuture<Struct> remove(Struct request) {
-        PeerId removed = named(request);
+    private CompletableFuture<Removal> remove(String name, Forwardable original) {
+        PeerId removed = named(name);
         ClusterState state = controller.state();
         // Refusals come before the record, which has a node leave that is still joining.
         Wishes.requireOthers(state, removed);
@@ -225,7 +239,7 @@ public final class Admission {
         return new RunningCluster(shards, control)
                 .execute(GroupContext.HOME, Transaction.of(new Put(removal(removed), new byte[0])))
                 .thenCompose(noted -> CompletableFuture.completedFuture(removed)
-                        .thenComposeAsync(node -> takeOut(node, request), workers)
+                        .thenComposeAsync(node -> takeOut(node, name, original), workers)
                         .exceptionallyCompose(failure -> CompletableFuture.failedFuture(mayLeave(failure))));
     }
 
@@ -244,34 +258,32 @@ public final class Admission {
         return Key.ofServers("removed/" + node);
     }
 
-    private CompletableFuture<Struct> takeOut(PeerId removed, Struct request) {
+    private CompletableFuture<Removal> takeOut(PeerId removed, String name, Forwardable original) {
         if (isDivided()) {
             controller.applicants().giveUp(removed);
             return leave(removed);
         }
-        return remove(removed, " is removed from the cluster").thenCompose(done -> {
+        return expel(removed, " is removed from the cluster").thenCompose(done -> {
             Member here = member.get();
             if (!here.members().contains(removed)) {
-                return CompletableFuture.completedFuture(Fields.of("removed", removed.toString()));
+                return CompletableFuture.completedFuture(new Removal(removed.toString(), false));
             }
-            // This one has given up the lead for that.
+            // This node is the one to be removed, and has handed over leadership for that.
             return here.leads()
                     ? refused("no other node takes the lead now; repeat this in a few seconds")
-                    : atLeader(request.toBuilder().removeFields("forwarded").build(), this::remove);
+                    : atLeader(original.reset(), again -> remove(name, again)).thenApply(Removal::decode);
         });
     }
 
-    /** Has a node leave when it has been emptied, which takes a while: the answer says that this is left to be done. */
-    private CompletableFuture<Struct> leave(PeerId node) {
+    /** Marks a node as draining. It leaves once its replicas have moved. */
+    private CompletableFuture<Removal> leave(PeerId node) {
         return note(map -> map.leaving(
                         Wishes.emptied(map.leaving(), node, member.get().voters())))
-                .thenApply(noted -> Fields.of("left", true));
+                .thenApply(noted -> new Removal("", true));
     }
 
-    /** Has the cluster have at least so many shards. */
-    private CompletableFuture<Struct> divide(Struct request) {
-        return note(map -> map.wanting((int) Fields.number(request, "count")))
-                .thenApply(map -> Fields.of("wanted", map.wanted()));
+    private CompletableFuture<SplitResponse> divide(int count) {
+        return note(map -> map.wanting(count)).thenApply(map -> new SplitResponse(map.wanted()));
     }
 
     /** Notes what somebody wants, also where a step that is under way changes the map at the same time. */
@@ -286,34 +298,33 @@ public final class Admission {
                                 outcome.result().done() ? CompletableFuture.completedFuture(shards.map()) : note(wish));
     }
 
-    private CompletableFuture<Struct> makePrimary(Struct request) {
-        String region = Fields.text(request, "region");
+    private CompletableFuture<Empty> makePrimary(String region) {
         Step step = Wishes.makePrimary(controller.state(), region); // A refusal need not wait for its turn.
         return step == null
-                ? CompletableFuture.completedFuture(Fields.of())
-                : controller.take(state -> Wishes.makePrimary(state, region)).thenApply(saved -> Fields.of());
+                ? CompletableFuture.completedFuture(new Empty())
+                : controller.take(state -> Wishes.makePrimary(state, region)).thenApply(saved -> new Empty());
     }
 
-    /** Who hears that it is none stops for good. So that is said by a leader alone who has all that was decided. */
-    private CompletableFuture<Struct> isMember(Struct request) {
-        PeerId peer = PeerId.parsePeer(Fields.text(request, "name"));
+    /** A node that is told it is not a member stops for good, so only an up-to-date leader may say so. */
+    private CompletableFuture<MemberStatus> isMember(String name) {
+        PeerId peer = PeerId.parsePeer(name);
         if (peer != null && member.get().members().contains(peer)) {
-            return CompletableFuture.completedFuture(Fields.of("member", true));
+            return CompletableFuture.completedFuture(new MemberStatus(true, false));
         }
         return member.get()
                 .upToDate()
-                .thenApply(
-                        replica -> Fields.of("member", peer != null && members().contains(peer)));
+                .thenApply(replica -> new MemberStatus(peer != null && members().contains(peer), false));
     }
 
-    /** Who hears that a node is no member may switch it off. So this too takes a leader whom a majority follows. */
-    private CompletableFuture<Struct> find(Struct request) {
-        return member.get().upToDate().thenApply(replica -> Fields.of("name", named(request)));
+    /** An operator may switch off a node that is not found, so this also needs a leader that a majority follows. */
+    private CompletableFuture<NodeName> find(String name) {
+        return member.get()
+                .upToDate()
+                .thenApply(replica -> new NodeName(named(name).toString()));
     }
 
-    /** The member that a request names by its address or whole name. */
-    private PeerId named(Struct request) {
-        String name = Fields.text(request, "name");
+    /** Finds a member by its address or full name. */
+    private PeerId named(String name) {
         List<PeerId> members = members();
         return members.stream()
                 .filter(one -> one.toString().equals(name)

@@ -2,8 +2,8 @@ package io.stave.server.cluster.control;
 
 import com.alipay.sofa.jraft.entity.PeerId;
 import com.alipay.sofa.jraft.util.Endpoint;
-import com.google.protobuf.Struct;
 import io.stave.server.cluster.route.Regions;
+import io.stave.server.cluster.wire.ControlClient;
 import io.stave.server.service.Transaction;
 import io.stave.server.service.Transaction.Outcome;
 import java.util.List;
@@ -11,13 +11,10 @@ import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
 /** The cluster as a {@link Step} changes it, on the node that leads the group of all nodes. */
-interface Cluster {
+interface Cluster extends ControlClient {
 
     /** Has a group carry out a transaction; completes when a majority has it. */
     CompletableFuture<Outcome> execute(int group, Transaction transaction);
-
-    /** Asks a node for something; fails if it does not answer. */
-    CompletableFuture<Struct> ask(Endpoint node, String what, Struct request);
 
     /** A name for a replica on a node, which none there has had. */
     PeerId newName(Endpoint node);

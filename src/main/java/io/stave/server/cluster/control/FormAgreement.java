@@ -1,6 +1,5 @@
 package io.stave.server.cluster.control;
 
-import com.google.protobuf.Struct;
 import io.stave.server.cluster.group.Forms;
 import io.stave.server.replica.Replica;
 import io.stave.server.service.Command.Put;
@@ -43,8 +42,8 @@ final class FormAgreement implements Planner {
      *
      * @throws ServiceException if it has an older release
      */
-    static void check(Forms forms, Struct request) {
-        if (forms.has(Forms.of(request) + 1)) {
+    static void check(Forms forms, int supported) {
+        if (forms.has(supported + 1)) {
             String release = Forms.class.getPackage().getImplementationVersion();
             throw new ServiceException(
                     Reason.UNAVAILABLE,

@@ -2,22 +2,30 @@ package io.stave.server.cluster.control;
 
 import com.alipay.sofa.jraft.entity.LogId;
 import com.alipay.sofa.jraft.entity.PeerId;
-import com.google.protobuf.Struct;
+import io.stave.server.cluster.control.RecoveryProtocol.BeginEpoch;
+import io.stave.server.cluster.control.RecoveryProtocol.LeadAlone;
+import io.stave.server.cluster.control.RecoveryProtocol.Loss;
+import io.stave.server.cluster.control.RecoveryProtocol.RecoverRequest;
 import io.stave.server.cluster.group.GroupContext;
 import io.stave.server.cluster.members.Members;
 import io.stave.server.cluster.members.Membership;
 import io.stave.server.cluster.members.Report;
+import io.stave.server.cluster.members.StateProtocol;
+import io.stave.server.cluster.members.StateProtocol.StateRequest;
 import io.stave.server.cluster.node.Epochs;
 import io.stave.server.cluster.node.NodeFile;
 import io.stave.server.cluster.route.LocalShard;
 import io.stave.server.cluster.route.Regions;
+import io.stave.server.cluster.route.ReplicaProtocol.LastEntry;
 import io.stave.server.cluster.route.ShardMap.Part;
 import io.stave.server.cluster.route.ShardState;
 import io.stave.server.cluster.route.ShardView;
 import io.stave.server.cluster.route.Shards;
 import io.stave.server.cluster.wire.Authority;
 import io.stave.server.cluster.wire.Control;
-import io.stave.server.cluster.wire.Fields;
+import io.stave.server.cluster.wire.ControlMessage;
+import io.stave.server.cluster.wire.ControlMessage.Empty;
+import io.stave.server.cluster.wire.ControlRpc;
 import io.stave.server.cluster.wire.Network;
 import io.stave.server.service.ServiceException;
 import io.stave.server.service.ServiceException.Reason;
@@ -36,7 +44,6 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.ToLongFunction;
 import java.util.stream.Stream;
-import org.jspecify.annotations.Nullable;
 
 /**
  * Has the cluster go on without nodes that are lost, when somebody asks for it, and keeps those out that come back.
@@ -52,10 +59,6 @@ import org.jspecify.annotations.Nullable;
 public final class Recovery {
 
     private static final Logger LOG = System.getLogger("io.stave");
-
-    public static final String RECOVER = "recover";
-    public static final String BEGIN = "begin-epoch";
-    static final String ALONE = "lead-alone";
 
     /**
      * If most of those that vote answer and nobody leads for so long, they never will: one of them may have lost what
@@ -87,21 +90,21 @@ public final class Recovery {
         this.control = control;
     }
 
-    /** Has requests answered that are about lost nodes. */
+    /** Registers the handlers of {@link RecoveryProtocol}. */
     public void serve() {
         membership.follow(other -> {
-            Struct unused = begin(other);
+            LastEntry unused = begin(new BeginEpoch(other.members(), other.epoch()));
         });
-        control.serve(RECOVER, this::recover);
-        control.serve(BEGIN, request -> CompletableFuture.completedFuture(begin(request)));
-        control.serve(ALONE, request -> CompletableFuture.completedFuture(leadAlone(request)));
+        control.serve(RecoveryProtocol.RECOVER, this::recover);
+        control.serve(RecoveryProtocol.BEGIN_EPOCH, request -> CompletableFuture.completedFuture(begin(request)));
+        control.serve(RecoveryProtocol.LEAD_ALONE, request -> CompletableFuture.completedFuture(leadAlone(request)));
     }
 
     private static ServiceException refusal(String message) {
         return new ServiceException(Reason.UNAVAILABLE, message);
     }
 
-    private CompletableFuture<Struct> recover(Struct request) {
+    private CompletableFuture<Loss> recover(RecoverRequest request) {
         membership.requireNotRemoved();
         boolean isLed = !home.contact().isSilent();
         if (isLed && !hasLostShard()) {
@@ -110,12 +113,8 @@ public final class Recovery {
         List<PeerId> all = all();
         Set<PeerId> asked = new HashSet<>(all);
         asked.addAll(members.askers());
-        return ask(asked, Members.STATE, membership.introduce()).thenCompose(answers -> {
-            answers.entrySet()
-                    .removeIf(node -> Fields.isTrue(node.getValue(), "out")
-                            || !Fields.text(node.getValue(), "name")
-                                    .equals(node.getKey().toString()));
-            Map<PeerId, Struct> found = new HashMap<>(answers);
+        return reports(asked).thenCompose(answers -> {
+            Map<PeerId, Report> found = new HashMap<>(answers);
             found.keySet().retainAll(all);
             requireNewest(found, answers);
             List<PeerId> lost =
@@ -129,22 +128,37 @@ public final class Recovery {
             if (!isLed
                     && areMost
                     && home.contact().silentMillis() < PATIENCE_MILLIS
-                    && found.values().stream().allMatch(said -> Fields.number(said, "epoch") == membership.epoch())) {
+                    && found.values().stream().allMatch(said -> epoch(said) == membership.epoch())) {
                 throw refusal("most of the nodes that vote answer: one of them will lead in a few seconds. If none "
                         + "does for half a minute, call this again");
             }
-            Struct loss = loss(found, lost);
-            return Fields.isTrue(request, "confirmed")
+            Loss loss = loss(found, lost);
+            return request.confirmed()
                     ? goOn(found, lost, isLed).thenApply(done -> loss)
                     : CompletableFuture.completedFuture(loss);
         });
     }
 
+    /** The reports of the nodes that respond under their own name and are still members. */
+    private CompletableFuture<Map<PeerId, Report>> reports(Set<PeerId> nodes) {
+        return ask(nodes, StateProtocol.STATE, StateRequest.from(membership.introduce()))
+                .thenApply(responses -> {
+                    Map<PeerId, Report> reports = new HashMap<>();
+                    responses.forEach((node, response) -> {
+                        Report report = response.report();
+                        if (report.isOf(node) && !report.node().out()) {
+                            reports.put(node, report);
+                        }
+                    });
+                    return reports;
+                });
+    }
+
     /** Refuses to go on without a node that has more than the known ones: it has joined while this one was away. */
-    private void requireNewest(Map<PeerId, Struct> known, Map<PeerId, Struct> all) {
-        long newest = most(known.values(), said -> applied(Report.decode(said)));
+    private void requireNewest(Map<PeerId, Report> known, Map<PeerId, Report> all) {
+        long newest = most(known.values(), Recovery::applied);
         all.forEach((node, said) -> {
-            if (Fields.number(said, "epoch") == membership.epoch() && applied(Report.decode(said)) > newest) {
+            if (epoch(said) == membership.epoch() && applied(said) > newest) {
                 throw refusal(node.getEndpoint()
                         + " has joined while this node was away, and has newer data; call this there");
             }
@@ -170,21 +184,20 @@ public final class Recovery {
         return all;
     }
 
-    /** Asks nodes, and completes with what those have said that answer. */
-    private CompletableFuture<Map<PeerId, Struct>> ask(Collection<PeerId> nodes, String what, Struct fields) {
-        Map<PeerId, CompletableFuture<@Nullable Struct>> asked = new HashMap<>();
-        nodes.forEach(node ->
-                asked.put(node, control.ask(node.getEndpoint(), what, fields).handle((answer, failure) -> answer)));
+    /** Sends a request to several nodes, and collects the responses that arrive. */
+    private <Q extends ControlMessage, R extends ControlMessage> CompletableFuture<Map<PeerId, R>> ask(
+            Collection<PeerId> nodes, ControlRpc<Q, R> rpc, Q request) {
+        Map<PeerId, CompletableFuture<R>> asked = new HashMap<>();
+        nodes.forEach(node -> asked.put(node, control.ask(node.getEndpoint(), rpc, request)));
         return CompletableFuture.allOf(asked.values().toArray(CompletableFuture<?>[]::new))
-                .thenApply(all -> {
-                    Map<PeerId, Struct> answers = new HashMap<>();
-                    asked.forEach((node, answer) -> {
-                        Struct said = answer.join();
-                        if (said != null) {
-                            answers.put(node, said);
+                .handle((all, failure) -> {
+                    Map<PeerId, R> responses = new HashMap<>();
+                    asked.forEach((node, response) -> {
+                        if (!response.isCompletedExceptionally()) {
+                            responses.put(node, response.join());
                         }
                     });
-                    return answers;
+                    return responses;
                 });
     }
 
@@ -199,12 +212,16 @@ public final class Recovery {
         return said.stream().mapToLong(number).max().orElse(0);
     }
 
+    private static long epoch(Report said) {
+        return said.node().epoch().number();
+    }
+
     private static long applied(Report said) {
         return said.state().applied();
     }
 
-    private Struct loss(Map<PeerId, Struct> found, List<PeerId> lost) {
-        List<Report> reports = found.values().stream().map(Report::decode).toList();
+    private Loss loss(Map<PeerId, Report> found, List<PeerId> lost) {
+        Collection<Report> reports = found.values();
         List<Integer> left = reports.stream()
                 .flatMap(said -> said.replicas().stream())
                 .filter(replica -> replica.applied() > 0 && !replica.stopped())
@@ -213,18 +230,12 @@ public final class Recovery {
         Map<PeerId, Report> known = members.reports();
         List<Report> others =
                 lost.stream().map(known::get).filter(Objects::nonNull).toList();
-        return Fields.of(
-                "nodes",
+        return new Loss(
                 addresses(found.keySet()),
-                "lost",
                 addresses(lost),
-                "last",
                 most(reports, Report::latest),
-                "missing",
                 Math.max(0, most(others, Recovery::applied) - most(reports, Recovery::applied)),
-                "silent",
                 Math.max(home.contact().silentMillis(), members.silentMillis(lost)),
-                "shards",
                 shards.map().shards().stream()
                         .map(Part::number)
                         .filter(number -> number != GroupContext.HOME && !left.contains(number))
@@ -237,23 +248,24 @@ public final class Recovery {
      *
      * @param areMost whether those that are left elect a leader of all nodes by themselves
      */
-    private CompletableFuture<Struct> goOn(Map<PeerId, Struct> found, List<PeerId> lost, boolean areMost) {
+    private CompletableFuture<?> goOn(Map<PeerId, Report> found, List<PeerId> lost, boolean areMost) {
         Epochs own = membership.epochs();
-        Epochs next = Epochs.latest(
-                        Stream.concat(Stream.of(own), found.values().stream().map(own::heard)))
-                .with(
-                        1 + Math.max(own.number(), most(found.values(), said -> Fields.number(said, "epoch"))),
-                        NodeFile.names(lost));
-        Struct begin = next.addTo(Fields.of("members", NodeFile.names(List.copyOf(found.keySet()))));
-        return ask(found.keySet(), BEGIN, begin).thenCompose(begun -> {
+        Epochs next = Epochs.latest(Stream.concat(
+                        Stream.of(own),
+                        found.values().stream()
+                                .map(said -> own.heard(said.node().epoch()))))
+                .with(1 + Math.max(own.number(), most(found.values(), Recovery::epoch)), NodeFile.names(lost));
+        BeginEpoch begin = new BeginEpoch(NodeFile.names(List.copyOf(found.keySet())), next.info());
+        return ask(found.keySet(), RecoveryProtocol.BEGIN_EPOCH, begin).thenCompose(begun -> {
             if (begun.size() < found.size()) {
                 throw refusal("a node has failed just now; call this again");
             }
             if (areMost) {
-                return CompletableFuture.completedFuture(Fields.of());
+                return CompletableFuture.completedFuture(new Empty());
             }
             PeerId furthest = begun.entrySet().stream()
-                    .max(Comparator.comparing(node -> ShardState.last(node.getValue())))
+                    .max(Comparator.comparing(node ->
+                            Objects.requireNonNullElseGet(node.getValue().id(), LogId::new)))
                     .orElseThrow()
                     .getKey();
             List<PeerId> others = found.keySet().stream()
@@ -261,20 +273,20 @@ public final class Recovery {
                     .toList();
             ShardStep.GoOn step = new ShardStep.GoOn(GroupContext.HOME, furthest, others);
             LOG.log(Level.WARNING, step.message());
-            return step.take(new RunningCluster(shards, control)).thenApply(done -> Fields.of());
+            return step.take(new RunningCluster(shards, control)).thenApply(done -> new Empty());
         });
     }
 
-    /** Has this node go on without others; answers how far its log is. */
-    private Struct begin(Struct request) {
-        Epochs next = membership.epochs().heard(request);
+    /** Moves this node to the next epoch, and returns the end of the home group's log. */
+    private LastEntry begin(BeginEpoch request) {
+        Epochs next = membership.epochs().heard(request.epoch());
         long epoch = next.number();
         membership.requireNotRemoved();
         if (epoch <= membership.epoch()) {
             throw refusal("this node has gone on by now; call this again");
         }
         try {
-            membership.begin(next, NodeFile.peers(Fields.texts(request, "members")));
+            membership.begin(next, NodeFile.peers(request.members()));
             network.renew(authority.issue(home.context().self().getIp(), epoch));
         } catch (IOException e) {
             throw refusal("this node cannot go on: " + e.getMessage());
@@ -286,16 +298,16 @@ public final class Recovery {
         LogId last = home.supervisor().isStopped()
                 ? new LogId()
                 : home.member().epoch().last();
-        return Fields.of("last", ShardState.encode(last));
+        return new LastEntry(last);
     }
 
-    private Struct leadAlone(Struct request) {
-        LocalShard shard = Objects.requireNonNull(shards.local((int) Fields.number(request, "group")));
-        shard.member().epoch().leadAlone(NodeFile.peers(Fields.texts(request, "learners")));
+    private Empty leadAlone(LeadAlone request) {
+        LocalShard shard = Objects.requireNonNull(shards.local(request.group()));
+        shard.member().epoch().leadAlone(NodeFile.peers(request.learners()));
         if (shard == home) {
             members.forget(); // A look since the epoch has begun may have noted the former voters again.
         }
         shard.member().lead();
-        return Fields.of();
+        return new Empty();
     }
 }

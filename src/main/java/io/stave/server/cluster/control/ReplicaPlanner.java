@@ -5,12 +5,14 @@ import com.alipay.sofa.jraft.util.Endpoint;
 import io.stave.server.cluster.control.Placement.Places;
 import io.stave.server.cluster.control.Symptom.Kind;
 import io.stave.server.cluster.node.NodeFile;
-import io.stave.server.cluster.route.LocalShards;
 import io.stave.server.cluster.route.Regions;
+import io.stave.server.cluster.route.ReplicaProtocol;
+import io.stave.server.cluster.route.ReplicaProtocol.ReplicaChange;
 import io.stave.server.cluster.route.ShardMap;
 import io.stave.server.cluster.route.ShardMap.Part;
 import io.stave.server.cluster.route.ShardState;
 import io.stave.server.cluster.route.ShardView;
+import io.stave.server.cluster.wire.ControlRpc;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;
@@ -180,7 +182,7 @@ final class ReplicaPlanner implements Planner {
                 if (isAvoided(state, replica.getEndpoint()) && seen.getValue() % LOOKS != 0) {
                     continue; // It may never succeed, and must not hold up what follows.
                 }
-                return new ShardStep.Ask(replica.getEndpoint(), LocalShards.DROP, symptom.shard(), replica);
+                return new ShardStep.Ask(replica.getEndpoint(), ReplicaProtocol.DROP, symptom.shard(), replica);
             }
         }
         ShardView groups = state.groups();
@@ -315,7 +317,7 @@ final class ReplicaPlanner implements Planner {
             return groups.answers(member.getEndpoint()) && !groups.isMissing(member, part);
         }
 
-        private Step ask(String what, PeerId member) {
+        private Step ask(ControlRpc<ReplicaChange, ?> what, PeerId member) {
             return new ShardStep.Ask(leader.name().getEndpoint(), what, number, member);
         }
 
@@ -337,7 +339,7 @@ final class ReplicaPlanner implements Planner {
                 return new ShardStep.Host(node, number);
             }
             return begun.stopped()
-                    ? new ShardStep.Ask(node, LocalShards.DROP, number, begun.name())
+                    ? new ShardStep.Ask(node, ReplicaProtocol.DROP, number, begun.name())
                     : new ShardStep.Feed(leader.name().getEndpoint(), number, begun.name());
         }
 
@@ -346,7 +348,7 @@ final class ReplicaPlanner implements Planner {
          * between, it is taken in again as any other.
          */
         private Step beginToVote(PeerId member) {
-            return new ShardStep.Both(ask(LocalShards.REMOVE, member), ask(LocalShards.ADD, member));
+            return new ShardStep.Both(ask(ReplicaProtocol.REMOVE, member), ask(ReplicaProtocol.ADD, member));
         }
 
         /** Has the shard give up a replica; null if it may be needed, or the others that are there are no majority. */
@@ -356,7 +358,7 @@ final class ReplicaPlanner implements Planner {
             boolean areEnough = others.stream().filter(this::isThere).count() > others.size() / 2;
             return leader.members().contains(member) && !areEnough || mayHaveToMake(member)
                     ? null
-                    : ask(LocalShards.REMOVE, member);
+                    : ask(ReplicaProtocol.REMOVE, member);
         }
 
         /**
@@ -384,7 +386,7 @@ final class ReplicaPlanner implements Planner {
                             && isThere(member)
                             && replica.isPresent()
                             && replica.get().applied() > leader.applied() - behind) {
-                        return ask(LocalShards.LEAD, member);
+                        return ask(ReplicaProtocol.LEAD, member);
                     }
                 }
             }

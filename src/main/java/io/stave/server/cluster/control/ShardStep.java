@@ -3,11 +3,13 @@ package io.stave.server.cluster.control;
 import com.alipay.sofa.jraft.conf.Configuration;
 import com.alipay.sofa.jraft.entity.PeerId;
 import com.alipay.sofa.jraft.util.Endpoint;
+import io.stave.server.cluster.control.RecoveryProtocol.LeadAlone;
 import io.stave.server.cluster.group.GroupContext;
 import io.stave.server.cluster.node.NodeFile;
-import io.stave.server.cluster.route.LocalShards;
+import io.stave.server.cluster.route.ReplicaProtocol;
+import io.stave.server.cluster.route.ReplicaProtocol.ReplicaChange;
 import io.stave.server.cluster.route.ShardMap;
-import io.stave.server.cluster.wire.Fields;
+import io.stave.server.cluster.wire.ControlRpc;
 import io.stave.server.service.Command;
 import io.stave.server.service.Condition;
 import io.stave.server.service.Offspring;
@@ -85,7 +87,7 @@ sealed interface ShardStep extends Step {
     record Host(Endpoint node, int shard) implements ShardStep {
         @Override
         public CompletableFuture<?> take(Cluster cluster) {
-            return new Ask(node, LocalShards.HOST, shard, cluster.newName(node)).take(cluster);
+            return new Ask(node, ReplicaProtocol.HOST, shard, cluster.newName(node)).take(cluster);
         }
 
         @Override
@@ -94,20 +96,16 @@ sealed interface ShardStep extends Step {
         }
     }
 
-    /**
-     * Asks a node for a change of a replica.
-     *
-     * @param what {@link LocalShards#HOST} or one of those beside it
-     */
-    record Ask(Endpoint node, String what, int shard, PeerId replica) implements ShardStep {
+    /** Sends a node one of the requests of {@link ReplicaProtocol}. */
+    record Ask(Endpoint node, ControlRpc<ReplicaChange, ?> what, int shard, PeerId replica) implements ShardStep {
         @Override
         public CompletableFuture<?> take(Cluster cluster) {
-            return cluster.ask(node, what, Fields.of("shard", shard, "name", replica.toString()));
+            return cluster.ask(node, what, new ReplicaChange(shard, replica, false));
         }
 
         @Override
         public String message() {
-            return what.equals(LocalShards.REMOVE)
+            return what.equals(ReplicaProtocol.REMOVE)
                     ? "the replica of shard " + shard + " on " + replica.getEndpoint() + " is given up"
                     : "";
         }
@@ -117,8 +115,7 @@ sealed interface ShardStep extends Step {
     record Feed(Endpoint leader, int shard, PeerId replica) implements ShardStep {
         @Override
         public CompletableFuture<?> take(Cluster cluster) {
-            return cluster.ask(
-                    leader, LocalShards.ADD, Fields.of("shard", shard, "name", replica.toString(), "learner", true));
+            return cluster.ask(leader, ReplicaProtocol.ADD, new ReplicaChange(shard, replica, true));
         }
     }
 
@@ -127,9 +124,7 @@ sealed interface ShardStep extends Step {
         @Override
         public CompletableFuture<?> take(Cluster cluster) {
             return cluster.ask(
-                    member.getEndpoint(),
-                    Recovery.ALONE,
-                    Fields.of("group", shard, "learners", NodeFile.names(others)));
+                    member.getEndpoint(), RecoveryProtocol.LEAD_ALONE, new LeadAlone(shard, NodeFile.names(others)));
         }
 
         @Override

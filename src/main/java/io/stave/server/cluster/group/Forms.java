@@ -44,16 +44,13 @@ public final class Forms {
 
     private volatile int agreed;
 
-    /** Adds to what a node says of itself what it knows. */
-    public static Struct addTo(Struct said) {
-        return said.toBuilder()
-                .putFields(FIRST_FIELD, Fields.value(FIRST))
-                .putFields(FIELD, Fields.value(LATEST))
-                .build();
+    /** Encodes the highest feature version that a node supports as fields of a message; no fields for 0. */
+    public static Struct encode(int supported) {
+        return supported == 0 ? Fields.of() : Fields.of(FIRST_FIELD, Math.min(FIRST, supported), FIELD, supported);
     }
 
-    /** What a node knows, as it has said; 0 if it has not said anything. */
-    public static int of(Struct said) {
+    /** Reads {@link #encode}; 0 if the message names no feature version. */
+    public static int decode(Struct said) {
         return (int) Math.max(Math.min(FIRST, Fields.number(said, FIRST_FIELD)), Fields.number(said, FIELD));
     }
 

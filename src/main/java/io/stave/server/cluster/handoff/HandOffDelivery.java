@@ -1,18 +1,18 @@
 package io.stave.server.cluster.handoff;
 
 import com.alipay.sofa.jraft.entity.PeerId;
-import com.google.protobuf.Struct;
 import io.stave.server.cluster.group.Contact;
 import io.stave.server.cluster.group.HandOffWatch;
 import io.stave.server.cluster.group.NodeContext;
+import io.stave.server.cluster.handoff.HandOffProtocol.Decision;
+import io.stave.server.cluster.handoff.HandOffProtocol.Rejected;
 import io.stave.server.cluster.node.HandOffStore;
 import io.stave.server.cluster.node.HandOffStore.Item;
 import io.stave.server.cluster.route.LocalShard;
 import io.stave.server.cluster.route.RemoteShard;
 import io.stave.server.cluster.route.Router;
 import io.stave.server.cluster.route.ShardSource;
-import io.stave.server.cluster.wire.Control;
-import io.stave.server.cluster.wire.Fields;
+import io.stave.server.cluster.wire.ControlMessage.Done;
 import io.stave.server.service.Command;
 import io.stave.server.service.HandOff;
 import io.stave.server.service.HandOff.Refusal;
@@ -42,11 +42,6 @@ import org.jspecify.annotations.Nullable;
 public final class HandOffDelivery implements AutoCloseable {
 
     private static final Logger LOG = System.getLogger("io.stave");
-
-    /** What {@link Control} is asked for: to list those that came too late, and to decide about one. */
-    public static final String LIST = "hand-offs";
-
-    public static final String DECIDE = "decide-hand-off";
 
     private static final int SENT_TOGETHER = 1_000;
 
@@ -106,13 +101,9 @@ public final class HandOffDelivery implements AutoCloseable {
         this.next = nanos();
         open();
         others.serve(
-                LIST,
-                request -> CompletableFuture.completedFuture(Fields.of(
-                        LIST,
-                        store.refused(null, SENT_TOGETHER).stream()
-                                .map(HandOffs::encode)
-                                .toList())));
-        others.serve(DECIDE, request -> decide(Fields.text(request, "id"), Fields.isTrue(request, "apply")));
+                HandOffProtocol.LIST,
+                request -> CompletableFuture.completedFuture(new Rejected(store.refused(null, SENT_TOGETHER))));
+        others.serve(HandOffProtocol.DECIDE, request -> decide(request.id(), request.apply()));
     }
 
     private long nanos() {
@@ -141,11 +132,11 @@ public final class HandOffDelivery implements AutoCloseable {
         }
     }
 
-    /** Writes over what is there now, or forgets it. */
-    private CompletableFuture<Struct> decide(String id, boolean apply) {
+    /** Applies a rejected hand-off over the key's current value, or drops it. */
+    private CompletableFuture<Done> decide(String id, boolean apply) {
         Item item = store.refused(id);
         if (item == null) {
-            return CompletableFuture.completedFuture(Fields.of("done", false));
+            return CompletableFuture.completedFuture(new Done(false));
         }
         HandOff late = item.write();
         if (apply
@@ -159,7 +150,7 @@ public final class HandOffDelivery implements AutoCloseable {
         return done.thenApplyAsync(
                 written -> {
                     finish(item);
-                    return Fields.of("done", true);
+                    return new Done(true);
                 },
                 node.workers());
     }
@@ -390,10 +381,11 @@ public final class HandOffDelivery implements AutoCloseable {
     /** Has the node that has taken a write not list it, if it does. */
     private CompletableFuture<Boolean> forgets(Item item) {
         PeerId taker = PeerId.parsePeer(item.node());
-        Struct forget = Fields.of("id", item.id(), "apply", false);
+        Decision forget = new Decision(item.id(), false);
         return taker == null
                 ? CompletableFuture.completedFuture(true)
-                : others.ask(taker.getEndpoint(), DECIDE, forget).handle((answer, failure) -> failure == null);
+                : others.ask(taker.getEndpoint(), HandOffProtocol.DECIDE, forget)
+                        .handle((answer, failure) -> failure == null);
     }
 
     /** Not before this node's replicas have them, for somebody may read here what he has written. */

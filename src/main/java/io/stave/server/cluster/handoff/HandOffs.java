@@ -5,14 +5,14 @@ import com.alipay.sofa.jraft.util.Endpoint;
 import io.stave.server.cluster.group.Contact;
 import io.stave.server.cluster.group.Forms;
 import io.stave.server.cluster.group.NodeContext;
+import io.stave.server.cluster.handoff.HandOffProtocol.Copy;
+import io.stave.server.cluster.handoff.HandOffProtocol.Kept;
 import io.stave.server.cluster.node.HandOffStore;
 import io.stave.server.cluster.node.HandOffStore.Item;
 import io.stave.server.cluster.route.LocalShard;
 import io.stave.server.cluster.route.RemoteShard;
 import io.stave.server.cluster.route.Router;
 import io.stave.server.cluster.route.ShardSource;
-import io.stave.server.cluster.wire.Control;
-import io.stave.server.cluster.wire.Fields;
 import io.stave.server.service.Command;
 import io.stave.server.service.HandOff;
 import io.stave.server.service.Key;
@@ -24,7 +24,6 @@ import io.stave.server.service.Times;
 import io.stave.server.service.Transaction;
 import io.stave.server.service.Transaction.Outcome;
 import io.stave.server.service.Value;
-import java.util.Base64;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -37,10 +36,6 @@ import org.jspecify.annotations.Nullable;
  */
 public final class HandOffs implements AutoCloseable {
 
-    /** What {@link Control} is asked for: to keep a copy. */
-    private static final String KEEP = "keep-hand-off";
-
-    private static final String ITEM = "item";
     private static final int COPY_MILLIS = 1_000;
 
     private final PeerId self;
@@ -75,20 +70,12 @@ public final class HandOffs implements AutoCloseable {
         this.times = new LogTimes(node.machine()::nanos, shards.home().context().clock()::ofEntry);
         this.delivery = new HandOffDelivery(self, node, shards, others, router, isMember, times);
         this.overtaken = new OvertakenWrites(isMember);
-        others.serve(KEEP, request -> {
-            Item copy = decode(Fields.text(request, ITEM));
+        others.serve(HandOffProtocol.KEEP, request -> {
+            Item copy = request.item();
             store.add(copy);
             times.took(copy.write().taken());
-            return CompletableFuture.completedFuture(Fields.of("kept", true));
+            return CompletableFuture.completedFuture(new Kept(true));
         });
-    }
-
-    static String encode(Item item) {
-        return Base64.getEncoder().encodeToString(item.encode());
-    }
-
-    public static Item decode(String item) {
-        return Item.decode(Base64.getDecoder().decode(item));
     }
 
     private Contact contact(Key key) {
@@ -202,8 +189,8 @@ public final class HandOffs implements AutoCloseable {
         if (answering.isEmpty()) {
             return CompletableFuture.completedFuture(1);
         }
-        CompletableFuture<Integer> copies = others.ask(answering.get(0), KEEP, Fields.of(ITEM, encode(item)))
-                .handle((answer, failure) -> failure == null && Fields.isTrue(answer, "kept") ? 2 : 1);
+        CompletableFuture<Integer> copies = others.ask(answering.get(0), HandOffProtocol.KEEP, new Copy(item))
+                .handle((answer, failure) -> failure == null && answer.kept() ? 2 : 1);
         node.machine().limit(copies, COPY_MILLIS, 1);
         return copies;
     }

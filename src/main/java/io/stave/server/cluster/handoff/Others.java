@@ -7,13 +7,15 @@ import io.stave.server.cluster.group.HandOffWatch;
 import io.stave.server.cluster.members.Members;
 import io.stave.server.cluster.members.Report;
 import io.stave.server.cluster.wire.Control;
+import io.stave.server.cluster.wire.ControlClient;
+import io.stave.server.cluster.wire.ControlServer;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /** The other nodes, which keep copies of what this one has taken. */
-public interface Others {
+public interface Others extends ControlClient, ControlServer {
 
     /** Those that answer. */
     List<Endpoint> answering();
@@ -24,12 +26,6 @@ public interface Others {
      */
     @Nullable
     Long settled(PeerId node);
-
-    /** Asks a node, as {@link Control#ask}. */
-    CompletableFuture<Struct> ask(Endpoint node, String what, Struct fields);
-
-    /** Answers them, as {@link Control#serve}. */
-    void serve(String what, Function<Struct, CompletableFuture<Struct>> service);
 
     /** {@return the real ones} */
     static Others of(Members members, Control control) {

@@ -2,10 +2,12 @@ package io.stave.server.cluster.members;
 
 import com.alipay.sofa.jraft.entity.PeerId;
 import com.alipay.sofa.jraft.util.Endpoint;
-import com.google.protobuf.Struct;
-import io.stave.server.cluster.group.Forms;
 import io.stave.server.cluster.group.GroupContext;
 import io.stave.server.cluster.group.Member;
+import io.stave.server.cluster.members.StateProtocol.MemberStates;
+import io.stave.server.cluster.members.StateProtocol.StateRequest;
+import io.stave.server.cluster.members.StateProtocol.StateResponse;
+import io.stave.server.cluster.node.MemoryExchange;
 import io.stave.server.cluster.node.NodeDirectory;
 import io.stave.server.cluster.node.PeerMemory;
 import io.stave.server.cluster.node.Run;
@@ -15,7 +17,6 @@ import io.stave.server.cluster.route.ShardView;
 import io.stave.server.cluster.route.Shards;
 import io.stave.server.cluster.route.Supervisor;
 import io.stave.server.cluster.wire.Control;
-import io.stave.server.cluster.wire.Fields;
 import io.stave.server.cluster.wire.Network;
 import io.stave.server.service.MemberState;
 import io.stave.server.service.ServiceException;
@@ -44,11 +45,6 @@ import org.jspecify.annotations.Nullable;
 public final class Members implements AutoCloseable {
 
     private static final Logger LOG = System.getLogger("io.stave");
-
-    public static final String STATE = "state";
-
-    /** What {@link Control} answers with the states of all, under the same name. */
-    public static final String MEMBERS = "members";
 
     private static final int SECONDS_BETWEEN_FIGURES = 10;
     private static final long PAUSED_NANOS = TimeUnit.SECONDS.toNanos(2);
@@ -101,21 +97,20 @@ public final class Members implements AutoCloseable {
         this.list = new MemberList(context, this::votes);
         this.network = network;
         this.memory = new PeerMemory(context.root(), self.toString(), run, this::logs);
-        // Without a name, so that the peer does not take it for the comparison of memories that precedes votes.
-        network.refusals().onConnect(peer -> control.ask(peer, STATE, Fields.of())
-                .thenAccept(said -> network.refusals().set(peer, refusal(Report.decode(said)))));
-        control.serve(STATE, asker -> {
-            boolean unused = membership.meets(asker);
-            String name = Fields.text(asker, "name");
-            requireAccepted(name, asker);
-            compareMemories(name, asker);
-            noteAsker(name);
-            return CompletableFuture.completedFuture(PeerMemory.add(report.encode(votes(self)), memory.tell(name)));
-        });
-        control.serve(
-                MEMBERS,
-                unused -> CompletableFuture.completedFuture(Fields.of(
-                        MEMBERS, list().stream().map(MemberForm::encode).toList())));
+        // Anonymous, so that the peer does not mistake it for the comparison of memories that precedes votes.
+        network.refusals().onConnect(peer -> control.ask(peer, StateProtocol.STATE, StateRequest.ANONYMOUS)
+                .thenAccept(response -> network.refusals().set(peer, refusal(response.report()))));
+        control.serve(StateProtocol.STATE, request -> CompletableFuture.completedFuture(respond(request)));
+        control.serve(StateProtocol.MEMBERS, request -> CompletableFuture.completedFuture(new MemberStates(list())));
+    }
+
+    private StateResponse respond(StateRequest request) {
+        boolean unused = membership.meets(request.sender());
+        String name = request.sender().name();
+        requireAccepted(name, request.featureVersion());
+        compareMemories(name, request.memory());
+        noteAsker(name);
+        return new StateResponse(here(), memory.tell(name));
     }
 
     private String refusal(Report said) {
@@ -123,11 +118,11 @@ public final class Members implements AutoCloseable {
     }
 
     /** A refused node must not learn who leads, or it would forward requests. */
-    private void requireAccepted(String name, Struct asker) {
+    private void requireAccepted(String name, int featureVersion) {
         PeerId peer = PeerId.parsePeer(name);
         String refusal = peer == null ? "" : network.refusals().reason(peer.getEndpoint());
         // A node that was upgraded again says so, since it may ask before it listens.
-        if (!refusal.isEmpty() && context.node().forms().has(Forms.of(asker) + 1)) {
+        if (!refusal.isEmpty() && context.node().forms().has(featureVersion + 1)) {
             throw new ServiceException(Reason.UNAVAILABLE, name + " " + refusal);
         }
     }
@@ -142,11 +137,6 @@ public final class Members implements AutoCloseable {
     /** The nodes that have asked lately how this one is, and so take it for a member, whether it knows them or not. */
     public Set<PeerId> askers() {
         return Set.copyOf(askers.keySet());
-    }
-
-    /** Reads the answer to a request for {@link #MEMBERS}. */
-    public static List<MemberState> read(Struct answer) {
-        return Fields.structs(answer, MEMBERS).stream().map(MemberForm::decode).toList();
     }
 
     /** Says where this node serves clients, what may fail together with it, and how much it is to have. */
@@ -209,18 +199,19 @@ public final class Members implements AutoCloseable {
         known.underWay = true;
         long sent = System.nanoTime();
         String name = peer.toString();
-        var unused = control.ask(peer.getEndpoint(), STATE, PeerMemory.add(membership.introduce(), memory.tell(name)))
-                .whenComplete((said, failure) -> {
+        StateRequest request = new StateRequest(membership.introduce(), memory.tell(name), 0);
+        var unused = control.ask(peer.getEndpoint(), StateProtocol.STATE, request)
+                .whenComplete((response, failure) -> {
                     known.underWay = false;
-                    known.refuses = said == null && isRefusal(failure);
-                    if (said != null && membership.meets(said) && accepts(peer, known, Report.decode(said))) {
+                    known.refuses = response == null && isRefusal(failure);
+                    if (response != null
+                            && membership.meets(response.report().node())
+                            && accepts(peer, known, response.report())) {
                         known.asked = sent;
-                        heard(
-                                peer,
-                                known,
-                                Report.decode(said),
-                                TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - sent));
-                        network.workers().execute(() -> compareMemories(name, said));
+                        heard(peer, known, response.report(), TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - sent));
+                        if (response.report().isOf(peer)) { // or another node has its address by now
+                            network.workers().execute(() -> compareMemories(name, response.memory()));
+                        }
                     }
                 });
     }
@@ -237,15 +228,15 @@ public final class Members implements AutoCloseable {
     }
 
     /**
-     * Compares what this node and another one remember of each other. From then on they exchange votes, or this one
-     * does not take part any more, for it has forgotten something.
+     * Compares what this node and a peer remember of each other. Afterwards they exchange votes, unless this node turns
+     * out to have lost state, in which case it stops participating.
      */
-    private void compareMemories(String name, Struct said) {
+    private void compareMemories(String name, MemoryExchange said) {
         PeerId peer = PeerId.parsePeer(name);
-        if (peer == null || !Fields.text(said, "name").equals(name)) {
-            return; // It is somebody who only asks, or another node at that address by now.
+        if (peer == null) {
+            return; // The request was anonymous.
         }
-        String forgotten = memory.hear(name, PeerMemory.of(said));
+        String forgotten = memory.hear(name, said);
         if (forgotten.isEmpty()) {
             network.introduced(peer.getEndpoint());
         } else if (!supervisor.isStopped()) {
@@ -426,7 +417,7 @@ public final class Members implements AutoCloseable {
     }
 
     private Report here() {
-        return Report.decode(report.encode(votes(self)));
+        return report.build(votes(self));
     }
 
     /** Ends what waits for the others. */

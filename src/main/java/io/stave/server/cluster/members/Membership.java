@@ -2,14 +2,17 @@ package io.stave.server.cluster.members;
 
 import com.alipay.sofa.jraft.entity.PeerId;
 import com.alipay.sofa.jraft.util.Endpoint;
-import com.google.protobuf.Struct;
 import io.stave.server.cluster.group.Forms;
 import io.stave.server.cluster.group.Member;
+import io.stave.server.cluster.members.MembershipProtocol.Candidate;
+import io.stave.server.cluster.members.MembershipProtocol.MemberStatus;
+import io.stave.server.cluster.members.StateProtocol.Introduction;
+import io.stave.server.cluster.members.StateProtocol.StateRequest;
 import io.stave.server.cluster.node.Epochs;
 import io.stave.server.cluster.node.NodeFile;
 import io.stave.server.cluster.node.NodeFile.State;
 import io.stave.server.cluster.wire.Control;
-import io.stave.server.cluster.wire.Fields;
+import io.stave.server.cluster.wire.ControlRpc;
 import io.stave.server.service.ServiceException;
 import io.stave.server.service.ServiceException.Reason;
 import java.io.IOException;
@@ -33,22 +36,8 @@ public final class Membership {
 
     private static final Logger LOG = System.getLogger("io.stave");
 
-    public static final String ADD = "add";
-    public static final String REMOVE = "remove";
-    public static final String FIND = "find";
-    public static final String IS_MEMBER = "is-member";
-
     /** How the refusal of a request about a node begins that is no member, in every release. */
     public static final String NO_SUCH_NODE = "there is no node ";
-
-    /** Which shards there are. */
-    public static final String SHARDS = "shards";
-
-    /** The request for more of them. */
-    public static final String DIVIDE = "divide";
-
-    /** The request for another primary region. */
-    public static final String PRIMARY = "primary";
 
     /** So many seconds without entries from a leader, and a node asks whether it is still one of them. */
     private static final int PATIENCE = 5;
@@ -68,7 +57,7 @@ public final class Membership {
     private volatile NodeFile file;
 
     /** Has this node go on with another one. */
-    private volatile Consumer<Struct> follow = other -> {};
+    private volatile Consumer<Introduction> follow = other -> {};
 
     /**
      * Creates it.
@@ -87,7 +76,7 @@ public final class Membership {
         this.workers = workers;
     }
 
-    public void follow(Consumer<Struct> itsFollow) {
+    public void follow(Consumer<Introduction> itsFollow) {
         follow = itsFollow;
     }
 
@@ -113,18 +102,18 @@ public final class Membership {
         if (now.state() == State.JOINING && member.get().leads() && known().equals(List.of(now.self()))) {
             remember(file -> file.with(known(), State.MEMBER)); // Nobody else is left who could say so.
         } else if (now.state() == State.JOINING) {
-            ask(ADD, answer -> {
-                if (Fields.isTrue(answer, "removed")) {
+            ask(MembershipProtocol.ADD, answer -> {
+                if (answer.removed()) {
                     leave();
-                } else if (Fields.isTrue(answer, "member")) {
+                } else if (answer.member()) {
                     LOG.log(Level.INFO, "this node is a member of the cluster now");
                     remember(file -> file.with(known(), State.MEMBER));
                 }
             });
         } else if (secondsAlone >= PATIENCE) {
             secondsAlone = 0;
-            ask(IS_MEMBER, answer -> {
-                if (!Fields.isTrue(answer, "member")) {
+            ask(MembershipProtocol.IS_MEMBER, answer -> {
+                if (!answer.member()) {
                     leave();
                 }
             });
@@ -154,7 +143,7 @@ public final class Membership {
     }
 
     /** Asks one of the others after the other about this node. */
-    private void ask(String question, Consumer<Struct> then) {
+    private void ask(ControlRpc<Candidate, MemberStatus> question, Consumer<MemberStatus> then) {
         // Those of whom a new node has heard first may have left since.
         List<PeerId> others = Stream.concat(file.members().stream(), known().stream())
                 .filter(other -> !other.getEndpoint().equals(file.self().getEndpoint()))
@@ -165,11 +154,8 @@ public final class Membership {
         }
         asking = true;
         PeerId next = others.get(ThreadLocalRandom.current().nextInt(others.size()));
-        var unused = control.ask(
-                        next.getEndpoint(),
-                        question,
-                        Forms.addTo(Fields.of(
-                                "name", file.self().toString(), "replaces", file.replaced(), "region", region)))
+        Candidate self = new Candidate(file.self().toString(), file.replaced(), region, Forms.LATEST);
+        var unused = control.ask(next.getEndpoint(), question, self)
                 .whenCompleteAsync(
                         (answer, failure) -> {
                             if (answer != null) {
@@ -197,36 +183,24 @@ public final class Membership {
         List<Endpoint> members = known().stream().map(PeerId::getEndpoint).toList();
         for (PeerId node : NodeFile.peers(epochs().everLost())) {
             if (!members.contains(node.getEndpoint())) {
-                var unused = call(node).thenAccept(said -> NodeFile.peers(Fields.texts(said, "members")).stream()
+                var unused = call(node).thenAccept(said -> NodeFile.peers(said.members()).stream()
                         .filter(other -> !members.contains(other.getEndpoint()))
                         .forEach(this::call));
             }
         }
     }
 
-    /** Has this node and another one tell each other how they have gone on. */
-    private CompletableFuture<Struct> call(PeerId node) {
-        return control.ask(node.getEndpoint(), Members.STATE, introduce()).whenComplete((said, failure) -> {
-            if (said != null) {
-                boolean unused = meets(said);
-            }
-        });
+    /** Exchanges epochs with a peer. */
+    private CompletableFuture<Introduction> call(PeerId node) {
+        return control.ask(node.getEndpoint(), StateProtocol.STATE, StateRequest.from(introduce()))
+                .thenApply(response -> {
+                    boolean unused = meets(response.report().node());
+                    return response.report().node();
+                });
     }
 
-    /** What this node says of itself to nodes that may be of another epoch. */
-    public Struct introduce() {
-        return introduce(file);
-    }
-
-    static Struct introduce(NodeFile now) {
-        return now.epochs()
-                .addTo(Fields.of(
-                        "name",
-                        now.self(),
-                        "members",
-                        NodeFile.names(now.members()),
-                        "out",
-                        now.state().isOut()));
+    public Introduction introduce() {
+        return Introduction.of(file);
     }
 
     /**
@@ -235,20 +209,20 @@ public final class Membership {
      *
      * @return whether the other one is to be listened to
      */
-    public boolean meets(Struct other) {
+    public boolean meets(Introduction other) {
         NodeFile now = file;
         if (isLeftBehind(now, other)) {
             workers.execute(() -> leaveBehind(other));
         }
-        return Fields.number(other, "epoch") == now.epoch();
+        return other.epoch().number() == now.epoch();
     }
 
     /** Looks again, for this node may have gone on with the others meanwhile. */
-    private synchronized void leaveBehind(Struct other) {
+    private synchronized void leaveBehind(Introduction other) {
         if (!isLeftBehind(file, other)) {
             return;
         }
-        Epochs others = file.epochs().heard(other);
+        Epochs others = file.epochs().heard(other.epoch());
         if (file.state() == State.JOINING
                 && others.number() > file.epoch()
                 && !others.everLost().contains(file.self().toString())) {
@@ -259,11 +233,11 @@ public final class Membership {
         }
     }
 
-    private static boolean isLeftBehind(NodeFile node, Struct other) {
+    private static boolean isLeftBehind(NodeFile node, Introduction other) {
         // One that joins may be in the group before it has heard of the present epoch.
         boolean isMember = node.state() == State.MEMBER
-                && Fields.texts(other, "members").contains(node.self().toString());
-        return !node.state().isOut() && node.epochs().areOver(node.epochs().heard(other), isMember);
+                && other.members().contains(node.self().toString());
+        return !node.state().isOut() && node.epochs().areOver(node.epochs().heard(other.epoch()), isMember);
     }
 
     public boolean isLeftBehind() {

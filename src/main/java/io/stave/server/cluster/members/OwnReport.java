@@ -1,7 +1,5 @@
 package io.stave.server.cluster.members;
 
-import com.google.protobuf.Struct;
-import io.stave.server.cluster.group.Comparison.Result;
 import io.stave.server.cluster.group.Comparison.Verdict;
 import io.stave.server.cluster.group.Forms;
 import io.stave.server.cluster.group.GroupContext;
@@ -9,7 +7,6 @@ import io.stave.server.cluster.group.Member;
 import io.stave.server.cluster.route.LocalShard;
 import io.stave.server.cluster.route.Shards;
 import io.stave.server.cluster.route.Supervisor;
-import io.stave.server.cluster.wire.Fields;
 import io.stave.server.cluster.wire.Network;
 import io.stave.server.service.MemberState;
 import io.stave.server.service.MemberState.Participation;
@@ -57,23 +54,22 @@ final class OwnReport {
                 + shards.here().stream().mapToLong(LocalShard::measure).sum();
     }
 
-    /** The report with what only other nodes need, as {@link MemberForm} and the readers of its fields have it. */
-    Struct encode(boolean votes) {
-        Result compared = context.comparison().last();
-        return Forms.addTo(MemberForm.encode(state(votes))).toBuilder()
-                .putFields("time", Fields.value(supervisor.member().replica().time()))
-                .putFields("logTime", Fields.value(context.clock().millis()))
-                .putFields("latest", Fields.value(latest()))
-                .putFields("clock", Fields.value(context.node().clock().own()))
-                .putFields("digestAt", Fields.value(compared.index()))
-                .putFields("digest", Fields.value(compared.digest()))
-                .putFields("zone", Fields.value(zone))
-                .putFields("weight", Fields.value(weight))
-                .putFields("shards", Fields.value(shards.say()))
-                .putAllFields(membership.introduce().getFieldsMap())
-                .putFields("calm", Fields.value(context.node().handOffs().isCalm()))
-                .putFields("settled", Fields.value(context.node().handOffs().settled()))
-                .build();
+    /** The full report, as peers receive it. */
+    Report build(boolean votes) {
+        return new Report(
+                membership.introduce(),
+                state(votes),
+                supervisor.member().replica().time(),
+                context.clock().millis(),
+                latest(),
+                context.node().clock().own(),
+                context.comparison().last(),
+                zone,
+                weight,
+                shards.states(),
+                context.node().handOffs().isCalm(),
+                context.node().handOffs().settled(),
+                Forms.LATEST);
     }
 
     /** When what was written last that is here, in whichever shard. */

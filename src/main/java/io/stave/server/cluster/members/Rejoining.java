@@ -1,10 +1,11 @@
 package io.stave.server.cluster.members;
 
 import com.alipay.sofa.jraft.entity.PeerId;
-import com.google.protobuf.Struct;
 import io.stave.engine.io.DurableFiles;
 import io.stave.server.cluster.group.Forms;
 import io.stave.server.cluster.machine.Directories;
+import io.stave.server.cluster.members.StateProtocol.Introduction;
+import io.stave.server.cluster.members.StateProtocol.StateRequest;
 import io.stave.server.cluster.node.NodeDirectory;
 import io.stave.server.cluster.node.NodeFile;
 import io.stave.server.cluster.node.NodeFile.State;
@@ -77,10 +78,10 @@ public final class Rejoining {
             Control control = new Control(network);
             List<CompletableFuture<String>> answers = others.stream()
                     .map(other -> {
-                        Struct asked =
-                                Forms.addTo(PeerMemory.add(Membership.introduce(node), memory.tell(other.toString())));
-                        return control.ask(other.getEndpoint(), Members.STATE, asked)
-                                .thenApply(said -> memory.forgotten(other.toString(), PeerMemory.of(said)))
+                        StateRequest request =
+                                new StateRequest(Introduction.of(node), memory.tell(other.toString()), Forms.LATEST);
+                        return control.ask(other.getEndpoint(), StateProtocol.STATE, request)
+                                .thenApply(response -> memory.forgotten(other.toString(), response.memory()))
                                 .exceptionally(failure -> "")
                                 .completeOnTimeout("", PATIENCE_MILLIS, TimeUnit.MILLISECONDS);
                     })

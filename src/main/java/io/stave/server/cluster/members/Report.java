@@ -4,30 +4,31 @@ import com.alipay.sofa.jraft.entity.PeerId;
 import com.google.protobuf.Struct;
 import io.stave.server.cluster.group.Comparison.Result;
 import io.stave.server.cluster.group.Forms;
+import io.stave.server.cluster.members.StateProtocol.Introduction;
 import io.stave.server.cluster.route.ShardState;
+import io.stave.server.cluster.wire.ControlMessage;
 import io.stave.server.cluster.wire.Fields;
 import io.stave.server.service.MemberState;
 import java.util.List;
 
 /**
- * What a node says of itself when another one asks, which is once a second. {@link OwnReport} writes it.
+ * What a node reports about itself to its peers, once per second. {@link OwnReport} builds it.
  *
- * @param name by which the others know it as a member
- * @param state as people are shown it
- * @param time of the last entry of the log that is in its data
- * @param logTime what time it is in the log of the group that it leads
- * @param latest when what was written last that it has, in whichever shard, in milliseconds since 1970
- * @param clock what its clock says
- * @param compared what the last comparison has found
- * @param zone what may fail together with it; empty if nobody has said
- * @param weight how much it is to have, compared with others
- * @param replicas it has of shards
- * @param calm whether it takes no hand-offs
- * @param settled up to when it has done with all hand-offs that it has taken
- * @param forms up to which it can read them, see {@link Forms}
+ * @param state as shown to operators
+ * @param time the log time of the last entry that it has applied
+ * @param logTime the current log time of the home group
+ * @param latest the wall-clock time of its most recent write in any shard, in epoch milliseconds
+ * @param clock its own wall clock
+ * @param compared the result of the last replica comparison
+ * @param zone its failure domain; empty if none is configured
+ * @param weight its share of the data, relative to other nodes
+ * @param replicas its replicas of shards
+ * @param calm whether it is accepting no hand-offs
+ * @param settled up to which log time it has resolved all hand-offs that it accepted
+ * @param forms the highest feature version that it supports, see {@link Forms}
  */
 public record Report(
-        String name,
+        Introduction node,
         MemberState state,
         long time,
         long logTime,
@@ -39,29 +40,55 @@ public record Report(
         List<ShardState> replicas,
         boolean calm,
         long settled,
-        int forms) {
+        int forms)
+        implements ControlMessage {
 
-    /** Reads one that {@link OwnReport#encode} has written. */
-    public static Report decode(Struct said) {
+    @Override
+    public Struct encode() {
+        return Fields.concat(
+                MemberForm.encode(state),
+                Forms.encode(forms),
+                Fields.of(
+                        "time", time,
+                        "logTime", logTime,
+                        "latest", latest,
+                        "clock", clock,
+                        "digestAt", compared.index(),
+                        "digest", compared.digest(),
+                        "zone", zone,
+                        "weight", weight,
+                        "shards", replicas.stream().map(ShardState::encode).toList()),
+                node.encode(),
+                Fields.of("calm", calm, "settled", settled));
+    }
+
+    public static Report decode(Struct fields) {
         return new Report(
-                Fields.text(said, "name"),
-                MemberForm.decode(said),
-                Fields.number(said, "time"),
-                Fields.number(said, "logTime"),
-                Fields.number(said, "latest"),
-                Fields.number(said, "clock"),
-                new Result(Fields.number(said, "digestAt"), Fields.text(said, "digest")),
-                Fields.text(said, "zone"),
-                Fields.number(said, "weight"),
-                ShardState.of(said),
-                Fields.isTrue(said, "calm"),
-                Fields.number(said, "settled"),
-                Forms.of(said));
+                Introduction.decode(fields),
+                MemberForm.decode(fields),
+                Fields.number(fields, "time"),
+                Fields.number(fields, "logTime"),
+                Fields.number(fields, "latest"),
+                Fields.number(fields, "clock"),
+                new Result(Fields.number(fields, "digestAt"), Fields.text(fields, "digest")),
+                Fields.text(fields, "zone"),
+                Fields.number(fields, "weight"),
+                Fields.structs(fields, "shards").stream()
+                        .map(ShardState::decode)
+                        .toList(),
+                Fields.isTrue(fields, "calm"),
+                Fields.number(fields, "settled"),
+                Forms.decode(fields));
+    }
+
+    /** The node's member name. */
+    public String name() {
+        return node.name();
     }
 
     /** Whether it is from a member, and not from one that has come back at its address without its data. */
     public boolean isOf(PeerId member) {
-        return name.equals(member.toString());
+        return name().equals(member.toString());
     }
 
     /** Why the node, or a replica of it, does not do its work; empty if all do. */

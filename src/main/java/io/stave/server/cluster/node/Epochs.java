@@ -1,8 +1,6 @@
 package io.stave.server.cluster.node;
 
 import com.alipay.sofa.jraft.entity.PeerId;
-import com.google.protobuf.Struct;
-import io.stave.server.cluster.wire.Fields;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Comparator;
@@ -123,33 +121,20 @@ public record Epochs(List<Epoch> all, long led) {
         return parted == own.size() ? !isMember : ORDER.compare(own.get(parted), others.get(parted)) > 0;
     }
 
-    /** Adds them to what a node says of itself. */
-    public Struct addTo(Struct said) {
-        List<Struct> epochs = all.stream()
-                .map(epoch -> Fields.of("number", epoch.number(), "lost", epoch.lost()))
-                .toList();
-        return said.toBuilder()
-                // Earlier releases know the last one alone.
-                .putFields("epoch", Fields.value(number()))
-                .putFields("lost", Fields.value(NodeFile.names(lost())))
-                .putFields("epochs", Fields.value(epochs))
-                .putFields("led", Fields.value(led))
-                .build();
+    /** These epochs, for a message to a peer. */
+    public EpochInfo info() {
+        return new EpochInfo(number(), NodeFile.names(lost()), this);
     }
 
-    /** What another node has said; from one of an earlier release only the last, which follows those known here. */
-    public Epochs heard(Struct said) {
-        long number = Fields.number(said, "epoch");
-        if (said.containsFields("epochs")) {
-            return new Epochs(
-                    Fields.structs(said, "epochs").stream()
-                            .map(epoch -> new Epoch(Fields.number(epoch, "number"), Fields.texts(epoch, "lost")))
-                            .toList(),
-                    Fields.number(said, "led"));
+    /** A peer's epochs. If it sent only its current one, the earlier ones are assumed to be those known here. */
+    public Epochs heard(EpochInfo peer) {
+        if (peer.history() != null) {
+            return peer.history();
         }
+        long number = peer.number();
         List<Epoch> before =
                 all.stream().filter(epoch -> epoch.number() < number).toList();
-        return number == 0 ? NONE : new Epochs(before, number).with(number, Fields.texts(said, "lost"));
+        return number == 0 ? NONE : new Epochs(before, number).with(number, peer.lost());
     }
 
     /** As text for a file: {@code 1=node,node;2=node}. */

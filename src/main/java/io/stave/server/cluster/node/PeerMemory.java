@@ -1,10 +1,7 @@
 package io.stave.server.cluster.node;
 
-import com.google.protobuf.Struct;
-import com.google.protobuf.Value;
 import io.stave.engine.io.DurableFiles;
 import io.stave.server.cluster.machine.SmallFile;
-import io.stave.server.cluster.wire.Fields;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Path;
@@ -26,18 +23,6 @@ public final class PeerMemory {
 
     private static final String FILE = "peers";
 
-    private static final String MEMORY = "memory";
-
-    /** What a node says of itself, and what it remembers of who is asked. */
-    private static final String RUN = "run";
-
-    private static final String IDS = "ids";
-    private static final String LOGS = "logs";
-    private static final String REMEMBERED = "remembered";
-
-    /** Whom it remembers: another node may be at that address by now. */
-    private static final String OF = "of";
-
     /** Starts are noted at once, how far logs are after so long. */
     private static final long NOTED_NANOS = TimeUnit.SECONDS.toNanos(10);
 
@@ -54,24 +39,9 @@ public final class PeerMemory {
      *
      * @param logs the last entries that it has said to have on its disk for good, by the names of its replicas
      */
-    private record Known(Run run, Map<String, Long> logs) {
+    record Known(Run run, Map<String, Long> logs) {
 
         static final Known NOTHING = new Known(Run.NONE, Map.of());
-
-        public static Known of(Struct fields) {
-            Map<String, Long> logs = new HashMap<>();
-            fields.getFieldsOrDefault(LOGS, Value.getDefaultInstance())
-                    .getStructValue()
-                    .getFieldsMap()
-                    .forEach((name, last) -> logs.put(name, (long) last.getNumberValue()));
-            return new Known(Run.parse(String.valueOf(Fields.number(fields, RUN)), Fields.text(fields, IDS)), logs);
-        }
-
-        Struct encode() {
-            Struct.Builder last = Struct.newBuilder();
-            logs.forEach((name, index) -> last.putFields(name, Fields.value(index)));
-            return Fields.of(RUN, run.number(), IDS, run.idsAsText(), LOGS, last.build());
-        }
 
         /** What it says now, without what it says less; who has forgotten something changes nothing. */
         Known with(Known now) {
@@ -133,29 +103,15 @@ public final class PeerMemory {
         return line.toString();
     }
 
-    /** Adds what {@link #tell} has made to a message between nodes. */
-    public static Struct add(Struct message, Struct told) {
-        return message.toBuilder().putFields(MEMORY, Fields.value(told)).build();
-    }
-
-    /** Finds it there. */
-    public static Struct of(Struct message) {
-        return message.getFieldsOrDefault(MEMORY, Value.getDefaultInstance()).getStructValue();
-    }
-
-    /** What this node says of itself to another one, and what it remembers of that. */
-    public Struct tell(String name) {
+    /** What this node tells a peer about itself, and what it remembers of that peer. */
+    public MemoryExchange tell(String name) {
         Known known;
         synchronized (this) {
             known = nodes.getOrDefault(name, Known.NOTHING);
         }
         Map<String, Long> applied = new HashMap<>();
         logs.get().forEach((replica, log) -> applied.put(replica, log.applied()));
-        return new Known(run, applied)
-                .encode().toBuilder()
-                        .putFields(REMEMBERED, Fields.value(known.encode()))
-                        .putFields(OF, Fields.value(name))
-                        .build();
+        return new MemoryExchange(new Known(run, applied), known, name);
     }
 
     /**
@@ -163,20 +119,19 @@ public final class PeerMemory {
      *
      * @return as {@link #forgotten}
      */
-    public String hear(String name, Struct said) {
-        if (said.containsFields(RUN)) { // Earlier releases say nothing.
-            note(name, Known.of(said));
+    public String hear(String name, MemoryExchange said) {
+        if (said.sender() != null) {
+            note(name, said.sender());
         }
         return forgotten(name, said);
     }
 
     /** What this node has forgotten, by what another one remembers; empty if nothing. */
-    public String forgotten(String name, Struct said) {
-        if (!Fields.text(said, OF).equals(self)) {
+    public String forgotten(String name, MemoryExchange said) {
+        if (!said.receiverName().equals(self)) {
             return "";
         }
-        Known remembered = Known.of(
-                said.getFieldsOrDefault(REMEMBERED, Value.getDefaultInstance()).getStructValue());
+        Known remembered = said.receiver();
         if (run.hasForgotten(remembered.run)) {
             return "its directory is an older copy: " + name + " remembers a start of this node that it does not know";
         }

@@ -2,7 +2,6 @@ package io.stave.server.cluster.route;
 
 import com.alipay.sofa.jraft.conf.Configuration;
 import com.alipay.sofa.jraft.entity.PeerId;
-import com.google.protobuf.Struct;
 import io.stave.StaveException;
 import io.stave.server.cluster.group.GroupContext;
 import io.stave.server.cluster.group.Member;
@@ -10,8 +9,10 @@ import io.stave.server.cluster.group.NodeContext;
 import io.stave.server.cluster.group.RaftLog;
 import io.stave.server.cluster.group.ReplicaMachine;
 import io.stave.server.cluster.node.ShardDirectories;
+import io.stave.server.cluster.route.ReplicaProtocol.ReplicaChange;
 import io.stave.server.cluster.wire.Control;
-import io.stave.server.cluster.wire.Fields;
+import io.stave.server.cluster.wire.ControlMessage.Done;
+import io.stave.server.cluster.wire.ControlMessage.Empty;
 import io.stave.server.cluster.wire.Network;
 import io.stave.server.replica.ReplicaState;
 import io.stave.server.service.Offspring;
@@ -51,14 +52,6 @@ public final class LocalShards implements AutoCloseable {
 
     private static final Logger LOG = System.getLogger("io.stave");
 
-    /** What {@link Control} is asked for by the node that leads the cluster. */
-    public static final String HOST = "host";
-
-    public static final String DROP = "drop";
-    public static final String ADD = "add-replica";
-    public static final String REMOVE = "remove-replica";
-    public static final String LEAD = "lead";
-
     /** While the data that a shard has given away is deleted, so many milliseconds pass after each thousand keys. */
     private static final int PAUSE_MILLIS = 20;
 
@@ -92,9 +85,9 @@ public final class LocalShards implements AutoCloseable {
             this(name, System.nanoTime(), "", false, 0);
         }
 
-        Struct encode(int number) {
+        ShardState state(int number) {
             boolean isLost = isDamaged || !problem.isEmpty() && System.nanoTime() - since > PATIENCE_NANOS;
-            return Fields.of("number", number, "name", name, "problem", problem, "stopped", isLost, "received", 0);
+            return ShardState.unopened(number, name, problem, isLost);
         }
     }
 
@@ -350,61 +343,50 @@ public final class LocalShards implements AutoCloseable {
         }
     }
 
-    /** What this node says of its replicas to the others, each second. */
-    List<Struct> say() {
-        List<Struct> said = new ArrayList<>();
-        waiting.forEach((number, replica) -> said.add(replica.encode(number)));
-        open.values().forEach(shard -> said.add(ShardState.encode(shard)));
-        return said;
+    /** The state of every replica here, for this node's report. */
+    List<ShardState> states() {
+        List<ShardState> states = new ArrayList<>();
+        waiting.forEach((number, replica) -> states.add(replica.state(number)));
+        open.values().forEach(shard -> states.add(ShardState.of(shard)));
+        return states;
     }
 
-    /** Has other nodes answered that ask for changes. */
+    /** Registers the handlers of {@link ReplicaProtocol}. */
     void serve(Control control) {
-        control.serve(HOST, request -> later(() -> host(number(request), name(request))));
-        control.serve(DROP, request -> later(() -> drop(number(request), name(request))));
-        control.serve(
-                ADD,
-                request -> atMember(
-                        request,
-                        // The engine would try again only after seconds if it were not connected.
-                        member -> network.link(name(request).getEndpoint())
-                                .ready()
-                                .thenComposeAsync(
-                                        connected -> Fields.isTrue(request, "learner")
-                                                ? member.addLearner(name(request))
-                                                : member.add(name(request)),
-                                        node.workers())));
-        control.serve(REMOVE, request -> atMember(request, member -> member.remove(name(request))));
-        control.serve(
-                LEAD,
-                request -> later(() -> {
-                    LocalShard shard = open.get(number(request));
-                    if (shard != null) {
-                        shard.resign(
-                                () -> shard.member().handOver(name(request), "the leads are spread over the nodes"),
-                                true);
-                    }
-                }));
+        control.serve(ReplicaProtocol.HOST, request -> later(() -> host(request.shard(), request.replica())));
+        control.serve(ReplicaProtocol.DROP, request -> later(() -> drop(request.shard(), request.replica())));
+        control.serve(ReplicaProtocol.ADD, request -> atMember(request, member -> add(member, request)));
+        control.serve(ReplicaProtocol.REMOVE, request -> atMember(request, member -> member.remove(request.replica())));
+        control.serve(ReplicaProtocol.LEAD, request -> later(() -> handOver(request)));
     }
 
-    private static int number(Struct request) {
-        return (int) Fields.number(request, "shard");
+    /** Connects first: without a connection, JRaft would only retry after several seconds. */
+    private CompletableFuture<@Nullable Void> add(Member leader, ReplicaChange request) {
+        PeerId replica = request.replica();
+        return network.link(replica.getEndpoint())
+                .ready()
+                .thenComposeAsync(
+                        connected -> request.learner() ? leader.addLearner(replica) : leader.add(replica),
+                        node.workers());
     }
 
-    private static PeerId name(Struct request) {
-        return PeerId.parsePeer(Fields.text(request, "name"));
+    private void handOver(ReplicaChange request) {
+        LocalShard shard = open.get(request.shard());
+        if (shard != null) {
+            shard.resign(() -> shard.member().handOver(request.replica(), "the leads are spread over the nodes"), true);
+        }
     }
 
     private interface Change {
         void make() throws IOException;
     }
 
-    private CompletableFuture<Struct> later(Change change) {
-        CompletableFuture<Struct> done = new CompletableFuture<>();
+    private CompletableFuture<Empty> later(Change change) {
+        CompletableFuture<Empty> done = new CompletableFuture<>();
         thread.execute(() -> {
             try {
                 change.make();
-                done.complete(Fields.of());
+                done.complete(new Empty());
             } catch (IOException e) {
                 done.completeExceptionally(new UncheckedIOException(e));
             } catch (RuntimeException e) {
@@ -414,15 +396,15 @@ public final class LocalShards implements AutoCloseable {
         return done;
     }
 
-    private CompletableFuture<Struct> atMember(
-            Struct request, Function<Member, CompletableFuture<@Nullable Void>> change) {
-        LocalShard shard = open.get(number(request));
+    private CompletableFuture<Done> atMember(
+            ReplicaChange request, Function<Member, CompletableFuture<@Nullable Void>> change) {
+        LocalShard shard = open.get(request.shard());
         return shard == null || !shard.member().leads()
-                ? CompletableFuture.completedFuture(Fields.of("done", false))
+                ? CompletableFuture.completedFuture(new Done(false))
                 : change.apply(shard.member())
-                        .thenApply(done -> Fields.of("done", true))
-                        // Whoever has asked looks again, for a new replica first gets all data.
-                        .completeOnTimeout(Fields.of("done", false), 1, TimeUnit.SECONDS);
+                        .thenApply(done -> new Done(true))
+                        // The controller checks again later: a new replica has to receive all data first.
+                        .completeOnTimeout(new Done(false), 1, TimeUnit.SECONDS);
     }
 
     /** Begins an empty replica, which is to be added to its group. */

@@ -4,29 +4,33 @@ import com.alipay.sofa.jraft.entity.LogId;
 import com.alipay.sofa.jraft.entity.PeerId;
 import com.alipay.sofa.jraft.error.LogEntryCorruptedException;
 import com.google.protobuf.Struct;
-import com.google.protobuf.Value;
 import io.stave.server.cluster.group.Comparison.Result;
 import io.stave.server.cluster.group.GroupContext;
 import io.stave.server.cluster.group.Member;
 import io.stave.server.cluster.node.NodeFile;
+import io.stave.server.cluster.route.ReplicaProtocol.LastEntry;
+import io.stave.server.cluster.wire.ControlMessage;
 import io.stave.server.cluster.wire.Fields;
 import java.util.List;
+import org.jspecify.annotations.Nullable;
 
 /**
- * How a replica of a shard is, as its node says.
+ * The state of one replica of a shard, as its node reports it.
  *
- * @param name by which the others in its group know it
- * @param members who votes in the group, as this one knows
- * @param learners who only has the data, likewise
- * @param last entry that it has, applied or not; unknown while somebody leads
- * @param logTime what time it is in the group's log; 0 if this one does not lead
- * @param applied the index of the last entry of the log that is in its data
- * @param slots how many it had then, or later; 0 if its release does not say it
- * @param bytes what its data takes on the disk
- * @param problem what keeps it from its work, or is damaged; empty if nothing
- * @param stopped whether its data is not to be trusted, so that it has to be replaced
- * @param compared what the last comparison has found
- * @param received bytes of snapshots and entries since it was opened; {@link #UNKNOWN} if its release does not say
+ * @param name the replica's name within its group
+ * @param members the group's voters, as this replica knows them
+ * @param learners the group's learners, as this replica knows them
+ * @param lastEntry of its log, applied or not; null while the group has a leader, or if the log is unreadable
+ * @param logTime the group's log time; 0 unless this replica is the leader
+ * @param applied the index of the last applied entry
+ * @param slots how many it had at that index or later; 0 if its release does not report it
+ * @param bytes the size of its data on disk
+ * @param problem what is damaged or keeps it from working; empty if nothing
+ * @param stopped whether its data cannot be trusted, so that it has to be replaced
+ * @param compared the result of the last replica comparison
+ * @param received bytes of snapshots and entries since it was opened; {@link #UNKNOWN} if its release does not report
+ *     it
+ * @param open false if the replica is on disk but not open, and so reports little more than its name and problem
  */
 public record ShardState(
         int number,
@@ -35,7 +39,7 @@ public record ShardState(
         long term,
         List<PeerId> members,
         List<PeerId> learners,
-        LogId last,
+        @Nullable LogId lastEntry,
         long logTime,
         long applied,
         int slots,
@@ -43,76 +47,113 @@ public record ShardState(
         String problem,
         boolean stopped,
         Result compared,
-        long received) {
+        long received,
+        boolean open)
+        implements ControlMessage {
 
     public static final long UNKNOWN = -1;
 
-    public static Struct encode(LocalShard shard) {
+    /** The state of an open replica. */
+    public static ShardState of(LocalShard shard) {
         Member member = shard.member();
         boolean leads = member.leads();
-        Result compared = shard.context().comparison().last();
-        return Fields.of(
-                "number", shard.context().number(),
-                "name", member.self(),
-                "leads", leads,
-                "term", shard.context().leadership().term(),
-                "members", NodeFile.names(member.voters()),
-                "learners", NodeFile.names(member.learners()),
-                "last", member.leader() == null ? lastEntry(member) : Fields.of(),
-                "logTime", leads ? shard.context().clock().millis() : 0,
-                "applied", member.applied(),
-                "slots", member.replica().slots().count(),
-                "bytes", shard.bytes(),
-                "received", member.receivedBytes(),
-                "problem", problem(shard),
-                "stopped", shard.supervisor().isStopped(),
-                "digestAt", compared.index(),
-                "digest", compared.digest());
+        String problem = shard.supervisor().complaint();
+        return new ShardState(
+                shard.context().number(),
+                member.self(),
+                leads,
+                shard.context().leadership().term(),
+                member.voters(),
+                member.learners(),
+                member.leader() == null ? lastEntry(member) : null,
+                leads ? shard.context().clock().millis() : 0,
+                member.applied(),
+                member.replica().slots().count(),
+                shard.bytes(),
+                problem.isEmpty() ? "" : GroupContext.title(shard.context().number()) + ": " + problem,
+                shard.supervisor().isStopped(),
+                shard.context().comparison().last(),
+                member.receivedBytes(),
+                true);
     }
 
-    private static Struct lastEntry(Member member) {
+    private static @Nullable LogId lastEntry(Member member) {
         try {
-            return encode(member.epoch().last());
+            return member.epoch().last();
         } catch (LogEntryCorruptedException e) {
-            return Fields.of(); // Its disk has failed, which is all the more reason to say how it is.
+            return null; // A failed disk makes the rest of the report all the more important.
         }
     }
 
-    public static Struct encode(LogId entry) {
-        return Fields.of("index", entry.getIndex(), "term", entry.getTerm());
+    static ShardState unopened(int number, PeerId name, String problem, boolean stopped) {
+        return new ShardState(
+                number,
+                name,
+                false,
+                0,
+                List.of(),
+                List.of(),
+                null,
+                0,
+                0,
+                0,
+                0,
+                problem,
+                stopped,
+                new Result(0, ""),
+                0,
+                false);
     }
 
-    /** The last entry of somebody who has said it so. */
-    public static LogId last(Struct said) {
-        Struct last =
-                said.getFieldsOrDefault("last", Value.getDefaultInstance()).getStructValue();
-        return new LogId(Fields.number(last, "index"), Fields.number(last, "term"));
+    /** The last entry of its log; one that sorts before all others if that is unknown. */
+    public LogId last() {
+        return lastEntry == null ? new LogId() : lastEntry;
     }
 
-    private static String problem(LocalShard shard) {
-        String problem = shard.supervisor().complaint();
-        return problem.isEmpty() ? "" : GroupContext.title(shard.context().number()) + ": " + problem;
+    @Override
+    public Struct encode() {
+        if (!open) {
+            return Fields.of(
+                    "number", number, "name", name, "problem", problem, "stopped", stopped, "received", received);
+        }
+        return Fields.concat(
+                Fields.of(
+                        "number", number,
+                        "name", name,
+                        "leads", leads,
+                        "term", term,
+                        "members", NodeFile.names(members),
+                        "learners", NodeFile.names(learners)),
+                new LastEntry(lastEntry).encode(),
+                Fields.of(
+                        "logTime", logTime,
+                        "applied", applied,
+                        "slots", slots,
+                        "bytes", bytes,
+                        "received", received,
+                        "problem", problem,
+                        "stopped", stopped,
+                        "digestAt", compared.index(),
+                        "digest", compared.digest()));
     }
 
-    /** What a node has said of its replicas. */
-    public static List<ShardState> of(Struct said) {
-        return Fields.structs(said, "shards").stream()
-                .map(one -> new ShardState(
-                        (int) Fields.number(one, "number"),
-                        PeerId.parsePeer(Fields.text(one, "name")),
-                        Fields.isTrue(one, "leads"),
-                        Fields.number(one, "term"),
-                        NodeFile.peers(Fields.texts(one, "members")),
-                        NodeFile.peers(Fields.texts(one, "learners")),
-                        last(one),
-                        Fields.number(one, "logTime"),
-                        Fields.number(one, "applied"),
-                        (int) Fields.number(one, "slots"),
-                        Fields.number(one, "bytes"),
-                        Fields.text(one, "problem"),
-                        Fields.isTrue(one, "stopped"),
-                        new Result(Fields.number(one, "digestAt"), Fields.text(one, "digest")),
-                        one.containsFields("received") ? Fields.number(one, "received") : UNKNOWN))
-                .toList();
+    public static ShardState decode(Struct fields) {
+        return new ShardState(
+                (int) Fields.number(fields, "number"),
+                PeerId.parsePeer(Fields.text(fields, "name")),
+                Fields.isTrue(fields, "leads"),
+                Fields.number(fields, "term"),
+                NodeFile.peers(Fields.texts(fields, "members")),
+                NodeFile.peers(Fields.texts(fields, "learners")),
+                LastEntry.decode(fields).id(),
+                Fields.number(fields, "logTime"),
+                Fields.number(fields, "applied"),
+                (int) Fields.number(fields, "slots"),
+                Fields.number(fields, "bytes"),
+                Fields.text(fields, "problem"),
+                Fields.isTrue(fields, "stopped"),
+                new Result(Fields.number(fields, "digestAt"), Fields.text(fields, "digest")),
+                fields.containsFields("received") ? Fields.number(fields, "received") : UNKNOWN,
+                fields.containsFields("applied"));
     }
 }

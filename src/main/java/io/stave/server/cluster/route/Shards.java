@@ -2,7 +2,6 @@ package io.stave.server.cluster.route;
 
 import com.alipay.sofa.jraft.entity.PeerId;
 import com.alipay.sofa.jraft.util.Endpoint;
-import com.google.protobuf.Struct;
 import io.stave.server.cluster.group.GroupContext;
 import io.stave.server.cluster.group.Leadership;
 import io.stave.server.cluster.group.NodeContext;
@@ -332,12 +331,12 @@ public final class Shards implements ShardSource, AutoCloseable {
         elsewhere.values().forEach(RemoteShard::watch);
     }
 
-    /** What this node says of its replicas to the others, each second. */
-    public List<Struct> say() {
-        return here.say();
+    /** The state of every replica here, for this node's report. */
+    public List<ShardState> states() {
+        return here.states();
     }
 
-    /** Has other nodes answered that ask for changes. */
+    /** Registers the handlers of {@link ReplicaProtocol}. */
     public void serve(Control control) {
         here.serve(control);
     }

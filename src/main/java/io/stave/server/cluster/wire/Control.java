@@ -16,11 +16,11 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Requests between nodes that are about the cluster and not about its data: a name and fields, answered with fields.
- * Fields that one side does not know are ignored, and those that are missing have a default, so that releases that
- * follow each other understand each other.
+ * The control plane: requests between nodes that concern the cluster rather than its data. Each is a name and a set of
+ * fields. Unknown fields are ignored and missing ones have a default, so that consecutive releases interoperate. The
+ * classes named {@code *Protocol} declare the requests as {@link ControlRpc}s.
  */
-public final class Control implements RpcProcessor<Struct> {
+public final class Control implements ControlClient, ControlServer, RpcProcessor<Struct> {
 
     /** The field with the name of a request. */
     private static final String REQUEST = "request";
@@ -44,16 +44,12 @@ public final class Control implements RpcProcessor<Struct> {
         return Fields.text(request, REQUEST);
     }
 
-    /**
-     * Has requests of a name answered.
-     *
-     * @param service is called on a thread that may wait for a disk, but not for other nodes
-     */
+    @Override
     public void serve(String name, Function<Struct, CompletableFuture<Struct>> service) {
         services.put(name, service);
     }
 
-    /** Asks a node; fails with a {@link ServiceException} that says why there is no answer. */
+    @Override
     public CompletableFuture<Struct> ask(Endpoint node, String name, Struct fields) {
         Struct request =
                 fields.toBuilder().putFields(REQUEST, Fields.value(name)).build();

@@ -5,7 +5,7 @@ import com.google.protobuf.Struct;
 import com.google.protobuf.Value;
 import java.util.List;
 
-/** Reads and writes the fields of {@link Control} requests. Whole numbers are exact up to 2^53. */
+/** Reads and writes the fields of a {@link ControlMessage} or a stored record. Integers are exact up to 2^53. */
 public final class Fields {
 
     private Fields() {}
@@ -15,6 +15,15 @@ public final class Fields {
         Struct.Builder fields = Struct.newBuilder();
         for (int i = 0; i < namesAndValues.length; i += 2) {
             fields.putFields((String) namesAndValues[i], value(namesAndValues[i + 1]));
+        }
+        return fields.build();
+    }
+
+    /** Concatenates the fields of several structs, in order. */
+    public static Struct concat(Struct... parts) {
+        Struct.Builder fields = Struct.newBuilder();
+        for (Struct part : parts) {
+            fields.putAllFields(part.getFieldsMap());
         }
         return fields.build();
     }
@@ -53,6 +62,11 @@ public final class Fields {
 
     public static boolean isTrue(Struct fields, String name) {
         return get(fields, name).getBoolValue();
+    }
+
+    /** A nested struct; empty if there is none. */
+    public static Struct struct(Struct fields, String name) {
+        return get(fields, name).getStructValue();
     }
 
     public static List<Struct> structs(Struct fields, String name) {

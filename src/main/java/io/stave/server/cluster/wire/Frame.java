@@ -58,9 +58,6 @@ public record Frame(boolean answer, int number, long time, String address, Messa
     /** That of the longest answer: the values that one transaction may read. */
     static final int MAX_ANSWER = 72 << 20;
 
-    static final String PROGRESS_BYTES = "progressBytes";
-    static final String PROGRESS_NANOS = "progressNanos";
-
     public static final int LENGTH_BYTES = 4;
     private static final int HEADER_BYTES = 1 + 4 + 1;
     private static final int ROUTE_BYTES = 8 + 2;
@@ -90,17 +87,6 @@ public record Frame(boolean answer, int number, long time, String address, Messa
         for (int i = 0; i < TYPES.size(); i++) {
             NUMBERS.put(TYPES.get(i).getClass(), i);
         }
-    }
-
-    /**
-     * A notice that requests are still being worked on, sent as a response with the number of no pending request.
-     * Earlier releases take it as a sign of life and otherwise ignore it.
-     *
-     * @param bytes of requests that have arrived in this many nanoseconds; 0 if the requests have arrived, and wait for
-     *     a transfer to another node
-     */
-    static Message progress(long bytes, long nanos) {
-        return Fields.of(PROGRESS_BYTES, bytes, PROGRESS_NANOS, nanos);
     }
 
     /** An answer that says that nothing was done. */

@@ -288,13 +288,12 @@ public final class Link extends SimpleChannelInboundHandler<ByteBuf> {
         received.add(bytes, nanos, progressed);
     }
 
-    private void noticed(Struct progress) {
-        long bytes = Fields.number(progress, Frame.PROGRESS_BYTES);
-        if (bytes == 0) {
+    private void noticed(ProgressNotice progress) {
+        if (progress.bytes() == 0) {
             waited = System.nanoTime();
         } else {
             progressed = System.nanoTime();
-            sent.add(bytes, Fields.number(progress, Frame.PROGRESS_NANOS), progressed);
+            sent.add(progress.bytes(), progress.nanos(), progressed);
             events.sending();
         }
     }
@@ -322,8 +321,8 @@ public final class Link extends SimpleChannelInboundHandler<ByteBuf> {
             isLate = call != null && known.isLate(frame.time(), call.sent, now);
             known.heard(frame.time(), now);
         }
-        if (frame.message() instanceof Struct notice && notice.containsFields(Frame.PROGRESS_BYTES)) {
-            noticed(notice);
+        if (frame.message() instanceof Struct notice && ProgressNotice.matches(notice)) {
+            noticed(ProgressNotice.decode(notice));
         } else if (frame.message() instanceof ErrorResponse error && error.getErrorCode() == Frame.UNDONE) {
             end(frame.number(), null, new UndoneException(error.getErrorMsg()));
         } else if (isLate && frame.message() instanceof BytesValue late) {

@@ -215,13 +215,14 @@ public final class Listener implements RpcServer {
             });
         }
 
-        /** Keeps the peer's calls from timing out, see {@link Frame#progress}. */
+        /** Keeps the peer's calls from timing out, see {@link ProgressNotice}. */
         private void notice(long bytes, long nanos) {
             Channel open = channel;
             if (open != null && isRouted && !names.isEmpty()) {
                 noticed = System.nanoTime();
                 int unusedNumber = lastNumber ^ Integer.MIN_VALUE;
-                var unused = open.writeAndFlush(encode(unusedNumber, Frame.progress(bytes, nanos), open.alloc()));
+                var unused = open.writeAndFlush(
+                        encode(unusedNumber, new ProgressNotice(bytes, nanos).encode(), open.alloc()));
             }
         }
 

@@ -2,8 +2,6 @@ package io.stave.server.cluster.backup;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
-import com.google.protobuf.Struct;
-import io.stave.server.cluster.wire.Fields;
 import io.stave.server.service.Slots;
 import java.util.List;
 import java.util.stream.IntStream;
@@ -14,9 +12,8 @@ class WholeCopiesTest {
 
     /** Whether nodes with a copy each have all, given where each begins and ends. */
     private static boolean areWhole(int... slots) {
-        List<Struct> nodes = IntStream.range(0, slots.length / 2)
-                .mapToObj(node -> Fields.of("from", slots[2 * node], "to", slots[2 * node + 1]))
-                .map(range -> Fields.of("slots", List.of(range)))
+        List<Slots> nodes = IntStream.range(0, slots.length / 2)
+                .mapToObj(node -> new Slots(slots[2 * node], slots[2 * node + 1]))
                 .toList();
         return ClusterBackup.isWhole(nodes);
     }

@@ -11,7 +11,6 @@ import io.stave.server.cluster.group.GroupContext;
 import io.stave.server.cluster.members.CatchUp;
 import io.stave.server.cluster.members.Report;
 import io.stave.server.cluster.node.Epochs;
-import io.stave.server.cluster.route.LocalShards;
 import io.stave.server.cluster.route.Regions;
 import io.stave.server.cluster.route.ShardMap;
 import io.stave.server.cluster.route.ShardMap.Part;
@@ -109,7 +108,7 @@ final class ClusterModel {
     private Report report(PeerId node) {
         Struct said = Fields.of(
                 "name", node.toString(), "region", places.getOrDefault(node, ""), "weight", 1, "forms", Forms.FIRST);
-        return Report.decode(old.contains(node) ? said : Forms.addTo(said));
+        return Report.decode(old.contains(node) ? said : Fields.concat(Forms.encode(Forms.LATEST), said));
     }
 
     private ShardState state(int number, Replica replica) {
@@ -131,7 +130,8 @@ final class ClusterModel {
                 "",
                 replica.stopped,
                 new Result(0, ""),
-                replica.received);
+                replica.received,
+                true);
     }
 
     private ShardView view() {
@@ -274,15 +274,15 @@ final class ClusterModel {
 
     private void take(ShardStep.Ask ask) {
         Group group = groups.get(ask.shard());
-        switch (ask.what()) {
-            case LocalShards.ADD -> group.voters.add(ask.replica());
-            case LocalShards.REMOVE -> {
+        switch (ask.what().name()) {
+            case "add-replica" -> group.voters.add(ask.replica());
+            case "remove-replica" -> {
                 group.voters.remove(ask.replica());
                 group.learners.remove(ask.replica());
             }
-            case LocalShards.LEAD -> group.leader = ask.replica();
-            case LocalShards.DROP -> lose(ask.replica(), ask.shard());
-            default -> throw new IllegalArgumentException(ask.what());
+            case "lead" -> group.leader = ask.replica();
+            case "drop" -> lose(ask.replica(), ask.shard());
+            default -> throw new IllegalArgumentException(ask.what().name());
         }
     }
 

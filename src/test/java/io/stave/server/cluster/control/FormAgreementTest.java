@@ -6,7 +6,6 @@ import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 
 import io.stave.server.cluster.group.Forms;
-import io.stave.server.cluster.wire.Fields;
 import io.stave.server.service.ServiceException;
 import org.junit.jupiter.api.Test;
 
@@ -41,7 +40,7 @@ class FormAgreementTest {
     void whoseReleaseIsOlderIsNotLetIn() {
         Forms forms = new Forms();
         forms.agreed(Forms.LATEST);
-        assertDoesNotThrow(() -> FormAgreement.check(forms, Forms.addTo(Fields.of())));
-        assertThrows(ServiceException.class, () -> FormAgreement.check(forms, Fields.of("forms", Forms.FIRST)));
+        assertDoesNotThrow(() -> FormAgreement.check(forms, Forms.LATEST));
+        assertThrows(ServiceException.class, () -> FormAgreement.check(forms, Forms.FIRST));
     }
 }

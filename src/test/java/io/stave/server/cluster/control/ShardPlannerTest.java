@@ -10,7 +10,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import com.alipay.sofa.jraft.entity.PeerId;
 import com.alipay.sofa.jraft.util.Endpoint;
 import io.stave.server.cluster.group.Forms;
-import io.stave.server.cluster.route.LocalShards;
+import io.stave.server.cluster.route.ReplicaProtocol;
 import io.stave.server.cluster.route.ShardMap;
 import io.stave.server.cluster.route.ShardMap.Part;
 import io.stave.server.service.Slots;
@@ -415,7 +415,7 @@ class ShardPlannerTest {
         List<Step> steps = settle(cluster);
         List<Integer> givenUp = steps.stream()
                 .filter(step -> step instanceof ShardStep.Ask ask
-                        && ask.what().equals(LocalShards.REMOVE)
+                        && ask.what().equals(ReplicaProtocol.REMOVE)
                         && ask.replica().equals(silent))
                 .map(step -> ((ShardStep.Ask) step).shard())
                 .toList();

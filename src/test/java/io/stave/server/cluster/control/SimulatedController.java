@@ -4,13 +4,15 @@ import com.alipay.sofa.jraft.entity.PeerId;
 import com.alipay.sofa.jraft.util.Endpoint;
 import com.google.protobuf.Struct;
 import io.stave.server.cluster.control.ClusterState.Joining;
+import io.stave.server.cluster.control.RecoveryProtocol.LeadAlone;
 import io.stave.server.cluster.group.Forms;
 import io.stave.server.cluster.group.GroupContext;
 import io.stave.server.cluster.node.NodeFile;
-import io.stave.server.cluster.route.LocalShards;
 import io.stave.server.cluster.route.Regions;
+import io.stave.server.cluster.route.ReplicaProtocol.ReplicaChange;
 import io.stave.server.cluster.route.ShardMap;
 import io.stave.server.cluster.route.ShardView;
+import io.stave.server.cluster.wire.ControlMessage.Done;
 import io.stave.server.cluster.wire.Fields;
 import io.stave.server.service.ServiceException;
 import io.stave.server.service.Transaction;
@@ -214,27 +216,28 @@ final class SimulatedController implements Cluster {
     @Override
     public CompletableFuture<Struct> ask(Endpoint to, String what, Struct request) {
         SimulatedNode other = simulation.nodes.get(to);
-        int shard = (int) Fields.number(request, "shard");
-        PeerId name = PeerId.parsePeer(Fields.text(request, "name"));
+        ReplicaChange change = ReplicaChange.decode(request);
+        int shard = change.shard();
+        PeerId name = change.replica();
         return node.call(to, () -> switch (what) {
-            case LocalShards.HOST -> done(() -> other.host(shard, name));
-            case LocalShards.DROP -> done(() -> other.drop(shard, name));
-            case LocalShards.ADD ->
-                Fields.isTrue(request, "learner")
+            case "host" -> done(() -> other.host(shard, name));
+            case "drop" -> done(() -> other.drop(shard, name));
+            case "add-replica" ->
+                change.learner()
                         ? atLeader(other, shard, leader -> leader.addLearner(name))
                         : atLeader(other, shard, leader -> leader.add(name));
-            case LocalShards.REMOVE -> atLeader(other, shard, leader -> leader.remove(name));
-            case LocalShards.LEAD ->
+            case "remove-replica" -> atLeader(other, shard, leader -> leader.remove(name));
+            case "lead" ->
                 done(() -> {
                     SimulatedReplica leader = other.shards.get(shard);
                     boolean isTried = leader != null && leader.handOver(name);
                 });
-            case Recovery.ALONE ->
+            case "lead-alone" ->
                 done(() -> {
-                    int group = (int) Fields.number(request, "group");
-                    SimulatedReplica left = other.replica(group);
+                    LeadAlone alone = LeadAlone.decode(request);
+                    SimulatedReplica left = other.replica(alone.group());
                     simulation.checks.goesOnAlone(left);
-                    left.leadAlone(NodeFile.peers(Fields.texts(request, "learners")));
+                    left.leadAlone(NodeFile.peers(alone.learners()));
                 });
             default ->
                 throw new Simulation.Violation("the simulation does not know what a node does to '" + what + "'");
@@ -250,10 +253,10 @@ final class SimulatedController implements Cluster {
             SimulatedNode at, int shard, Function<SimulatedReplica, CompletableFuture<Void>> change) {
         SimulatedReplica leader = at.shards.get(shard);
         if (leader == null || !leader.leads) {
-            return CompletableFuture.completedFuture(Fields.of("done", false));
+            return CompletableFuture.completedFuture(new Done(false).encode());
         }
-        CompletableFuture<Struct> answer = change.apply(leader).thenApply(done -> Fields.of("done", true));
-        at.after(1_000, () -> answer.complete(Fields.of("done", false)));
+        CompletableFuture<Struct> answer = change.apply(leader).thenApply(done -> new Done(true).encode());
+        at.after(1_000, () -> answer.complete(new Done(false).encode()));
         return answer;
     }
 

@@ -6,6 +6,8 @@ import com.alipay.sofa.jraft.util.Endpoint;
 import io.stave.server.cluster.group.Comparison.Result;
 import io.stave.server.cluster.members.Members;
 import io.stave.server.cluster.members.Report;
+import io.stave.server.cluster.members.StateProtocol.Introduction;
+import io.stave.server.cluster.node.Epochs;
 import io.stave.server.cluster.route.ShardState;
 import io.stave.server.service.MemberState;
 import io.stave.server.service.MemberState.Data;
@@ -130,7 +132,8 @@ final class SimulatedPeers {
                     "",
                     replica.stopped,
                     NOTHING,
-                    0));
+                    0,
+                    true));
         }
         return states;
     }
@@ -163,6 +166,18 @@ final class SimulatedPeers {
                 "",
                 MemberState.Participation.ACTIVE);
         return new Report(
-                node.name.toString(), own, 0, 0, 0, 0, NOTHING, node.zone, node.weight, states(), true, 0, node.forms);
+                new Introduction(node.name.toString(), List.of(), false, Epochs.NONE.info()),
+                own,
+                0,
+                0,
+                0,
+                0,
+                NOTHING,
+                node.zone,
+                node.weight,
+                states(),
+                true,
+                0,
+                node.forms);
     }
 }

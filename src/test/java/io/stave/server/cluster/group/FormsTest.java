@@ -11,15 +11,15 @@ class FormsTest {
     /** A leader of that release would else take all for nodes that know more than itself. */
     @Test
     void theFirstReleaseHearsOfNothingNewerThanItself() {
-        Struct said = Forms.addTo(Fields.of("name", "a"));
+        Struct said = Forms.encode(Forms.LATEST);
         assertEquals(2, Fields.number(said, "forms"));
-        assertEquals(Forms.LATEST, Forms.of(said));
+        assertEquals(Forms.LATEST, Forms.decode(said));
     }
 
     @Test
     void whatTheFirstReleaseSaysIsBelievedUpToWhatItKnew() {
-        assertEquals(0, Forms.of(Fields.of()));
-        assertEquals(2, Forms.of(Fields.of("forms", 2)));
-        assertEquals(2, Forms.of(Fields.of("forms", 3)));
+        assertEquals(0, Forms.decode(Fields.of()));
+        assertEquals(2, Forms.decode(Fields.of("forms", 2)));
+        assertEquals(2, Forms.decode(Fields.of("forms", 3)));
     }
 }

@@ -35,7 +35,8 @@ class OwnProgressTest {
                 "",
                 false,
                 new Result(0, ""),
-                received));
+                received,
+                true));
     }
 
     private void observe(int seconds, long applied, long received) {

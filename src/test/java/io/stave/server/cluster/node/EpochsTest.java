@@ -100,14 +100,16 @@ class EpochsTest {
     void theyAreReadAsTheyWereWritten() {
         for (Epochs epochs : ALL) {
             assertEquals(epochs, Epochs.decode(epochs.encode(), epochs.led()));
-            assertEquals(epochs, Epochs.NONE.heard(epochs.addTo(Fields.of())));
+            assertEquals(
+                    epochs, Epochs.NONE.heard(EpochInfo.decode(epochs.info().encode())));
         }
     }
 
     @Test
     void theOrderInWhichTheFirstReleaseHasWrittenTheLostDoesNotMatter() {
         Epochs own = Epochs.decode("1=c:1:5,b:1:5", 1);
-        assertFalse(own.areOver(own.heard(Fields.of("epoch", 1, "lost", List.of("c:1:5", "b:1:5"))), true));
+        assertFalse(own.areOver(
+                own.heard(EpochInfo.decode(Fields.of("epoch", 1, "lost", List.of("c:1:5", "b:1:5")))), true));
     }
 
     /** The first release has kept the second of two epochs alone. */
@@ -127,9 +129,9 @@ class EpochsTest {
     void nodesOfAnEarlierReleaseAreUnderstood() {
         Epochs own = Epochs.NONE.with(1, NODES.subList(0, 1)).with(2, NODES).whenLed();
         Struct same = Fields.of("epoch", 2, "lost", NODES);
-        assertEquals(own, own.heard(same));
-        assertFalse(own.areOver(own.heard(Fields.of("epoch", 2, "lost", List.of())), false));
-        assertFalse(own.areOver(own.heard(Fields.of("epoch", 0)), false));
-        assertTrue(own.areOver(own.heard(Fields.of("epoch", 2, "lost", NODES.subList(0, 1))), false));
+        assertEquals(own, own.heard(EpochInfo.decode(same)));
+        assertFalse(own.areOver(own.heard(EpochInfo.decode(Fields.of("epoch", 2, "lost", List.of()))), false));
+        assertFalse(own.areOver(own.heard(EpochInfo.decode(Fields.of("epoch", 0))), false));
+        assertTrue(own.areOver(own.heard(EpochInfo.decode(Fields.of("epoch", 2, "lost", NODES.subList(0, 1)))), false));
     }
 }

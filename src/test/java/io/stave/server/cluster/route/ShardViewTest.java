@@ -47,7 +47,8 @@ class ShardViewTest {
                 "",
                 false,
                 new Result(0, ""),
-                0);
+                0,
+                true);
         said.put(replica.getEndpoint(), List.of(state));
     }
 
@@ -93,7 +94,7 @@ class ShardViewTest {
         assertTrue(isLost(A));
         assertFalse(isLost(A, B), "it belongs to the cluster, and is only down");
         ShardState opening = new ShardState(
-                2, B, false, 0, List.of(), List.of(), new LogId(), 0, 0, 0, 0, "", false, new Result(0, ""), 0);
+                2, B, false, 0, List.of(), List.of(), new LogId(), 0, 0, 0, 0, "", false, new Result(0, ""), 0, true);
         said.put(B.getEndpoint(), List.of(opening));
         assertFalse(isLost(A), "its replica is being opened");
         said.put(B.getEndpoint(), List.of());
@@ -127,7 +128,8 @@ class ShardViewTest {
                 "",
                 false,
                 new Result(0, ""),
-                0);
+                0,
+                true);
     }
 
     private List<PeerId> names() {
@@ -147,7 +149,22 @@ class ShardViewTest {
     void nothingIsLeftOfAShardWhileOneFollowsItsLeader() {
         says(A, false, A, B);
         ShardState old = new ShardState(
-                2, D, false, 1, List.of(D), List.of(), new LogId(5, 1), 0, 5, 0, 9, "", false, new Result(0, ""), 0);
+                2,
+                D,
+                false,
+                1,
+                List.of(D),
+                List.of(),
+                new LogId(5, 1),
+                0,
+                5,
+                0,
+                9,
+                "",
+                false,
+                new Result(0, ""),
+                0,
+                true);
         said.put(D.getEndpoint(), List.of(old));
         assertEquals(List.of(), new ShardView(List.of(), List.of(), said).left(2));
         said.remove(A.getEndpoint());
@@ -161,7 +178,22 @@ class ShardViewTest {
         said.put(A.getEndpoint(), List.of());
         assertTrue(new ShardView(List.of(A, B), List.of(), said).mayBeMade(A, made));
         ShardState damaged = new ShardState(
-                2, A, false, 1, List.of(A, B), List.of(), new LogId(), 0, 5, 0, 9, "", true, new Result(0, ""), 0);
+                2,
+                A,
+                false,
+                1,
+                List.of(A, B),
+                List.of(),
+                new LogId(),
+                0,
+                5,
+                0,
+                9,
+                "",
+                true,
+                new Result(0, ""),
+                0,
+                true);
         said.put(A.getEndpoint(), List.of(damaged));
         assertFalse(new ShardView(List.of(A, B), List.of(), said).mayBeMade(A, made));
     }

@@ -1,0 +1,80 @@
+package io.stave.server.cluster.route;
+
+import com.alipay.sofa.jraft.entity.LogId;
+import com.alipay.sofa.jraft.entity.PeerId;
+import com.google.protobuf.Struct;
+import io.stave.server.cluster.wire.ControlMessage;
+import io.stave.server.cluster.wire.ControlMessage.Done;
+import io.stave.server.cluster.wire.ControlMessage.Empty;
+import io.stave.server.cluster.wire.ControlRpc;
+import io.stave.server.cluster.wire.Fields;
+import org.jspecify.annotations.Nullable;
+
+/** The requests with which the controller places replicas. {@link LocalShards} serves them. */
+public final class ReplicaProtocol {
+
+    /** Creates an empty replica on the receiving node. */
+    public static final ControlRpc<ReplicaChange, Empty> HOST =
+            new ControlRpc<>("host", ReplicaChange::decode, Empty::decode);
+
+    /** Deletes a replica on the receiving node. */
+    public static final ControlRpc<ReplicaChange, Empty> DROP =
+            new ControlRpc<>("drop", ReplicaChange::decode, Empty::decode);
+
+    /** Asks a shard's leader to add a replica to the group. */
+    public static final ControlRpc<ReplicaChange, Done> ADD =
+            new ControlRpc<>("add-replica", ReplicaChange::decode, Done::decode);
+
+    /** Asks a shard's leader to remove a replica from the group. */
+    public static final ControlRpc<ReplicaChange, Done> REMOVE =
+            new ControlRpc<>("remove-replica", ReplicaChange::decode, Done::decode);
+
+    /** Asks a shard's leader to transfer leadership to a replica. */
+    public static final ControlRpc<ReplicaChange, Empty> LEAD =
+            new ControlRpc<>("lead", ReplicaChange::decode, Empty::decode);
+
+    private ReplicaProtocol() {}
+
+    /**
+     * Names a replica of a shard.
+     *
+     * @param learner for {@link #ADD}: whether it joins without a vote
+     */
+    public record ReplicaChange(int shard, PeerId replica, boolean learner) implements ControlMessage {
+
+        @Override
+        public Struct encode() {
+            Struct fields = Fields.of("shard", shard, "name", replica);
+            return learner ? Fields.concat(fields, Fields.of("learner", true)) : fields;
+        }
+
+        public static ReplicaChange decode(Struct fields) {
+            return new ReplicaChange(
+                    (int) Fields.number(fields, "shard"),
+                    PeerId.parsePeer(Fields.text(fields, "name")),
+                    Fields.isTrue(fields, "learner"));
+        }
+    }
+
+    /**
+     * The last entry of a replica's log.
+     *
+     * @param id null if it is not reported
+     */
+    public record LastEntry(@Nullable LogId id) implements ControlMessage {
+
+        @Override
+        public Struct encode() {
+            return Fields.of(
+                    "last", id == null ? Fields.of() : Fields.of("index", id.getIndex(), "term", id.getTerm()));
+        }
+
+        public static LastEntry decode(Struct fields) {
+            Struct last = Fields.struct(fields, "last");
+            return new LastEntry(
+                    last.getFieldsCount() == 0
+                            ? null
+                            : new LogId(Fields.number(last, "index"), Fields.number(last, "term")));
+        }
+    }
+}
