@@ -1,48 +1,84 @@
 package io.stave.crash.byteman;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.stave.crash.support.Jvm;
-import java.net.URL;
+import io.stave.crash.support.Scratch;
 import java.nio.file.Path;
-import java.util.HashSet;
 import java.util.List;
-import java.util.Objects;
-import org.jboss.byteman.check.TestScript;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.ValueSource;
+import java.util.Set;
+import java.util.stream.Collectors;
+import org.junit.jupiter.api.Test;
 
 /**
- * Every rule parses, and finds the place it names in the classes as they are. A rule that does not is skipped in
- * silence when a JVM loads it.
+ * Checks all rules statically, so that every build notices a refactoring that breaks one, and checks that the suite
+ * fails when it should.
  */
 class RulesCrashIT {
 
-    @ParameterizedTest
-    @ValueSource(strings = {Rules.KILL, Rules.FAIL, Rules.DELAY, Rules.CLUSTER, Rules.STEPS})
-    void everyRuleFindsItsPlace(String script) throws Exception {
-        List<String> rules = Rules.names(script);
-        assertEquals(rules.size(), new HashSet<>(rules).size(), "two rules of one name");
-        URL resource = Objects.requireNonNull(Rules.class.getResource("/io/stave/crash/" + script));
-        try (Jvm checker = Jvm.start(
-                TestScript.class, List.of(), List.of(Path.of(resource.toURI()).toString()))) {
-            checker.join();
-            assertTrue(checker.said("TestScript: no errors"), checker::output);
-            for (String rule : rules) {
-                assertTrue(
-                        checker.lines("Type checked").stream().anyMatch(line -> line.contains('"' + rule + '"')),
-                        () -> "not checked: " + rule + '\n' + checker.output());
-            }
+    @Test
+    void everyRuleCompilesAndMatchesCode() throws Exception {
+        String errors = Rules.typeErrors(Rules.all()).entrySet().stream()
+                .map(error -> "Rule '" + error.getKey().name() + "': " + error.getValue())
+                .collect(Collectors.joining("\n"));
+        assertTrue(errors.isEmpty(), errors);
+    }
+
+    @Test
+    void ruleForAMissingMethodIsReported() throws Exception {
+        String text = "RULE %s\nCLASS io.stave.engine.Engine\nMETHOD %s\nIF TRUE\nDO killJVM()\nENDRULE\n";
+        List<Rule> rules =
+                Rule.parse(Path.of("a.btm"), text.formatted("good", "close") + text.formatted("stale", "renamed"));
+        assertEquals(List.of(rules.get(1)), List.copyOf(Rules.typeErrors(rules).keySet()));
+    }
+
+    @Test
+    void ruleThatNeverFiresFails() throws Exception {
+        Outcome outcome = run("""
+                RULE unreachable
+                # during: close
+                CLASS io.stave.engine.Engine
+                METHOD close
+                IF FALSE
+                DO killJVM()
+                ENDRULE
+                """);
+        assertEquals(Set.of(), outcome.fired());
+        assertTrue(outcome.problems().get(0).startsWith("rule 'unreachable' never fired"), outcome::toString);
+    }
+
+    @Test
+    void lostWritesAreCounted() throws Exception {
+        Outcome outcome = run("""
+                RULE bug: merges drop records
+                # every: 1
+                # expect: StoreIOException from MERGE
+                CLASS io.stave.engine.merge.MergeWorker
+                METHOD append
+                IF TRUE
+                DO RETURN
+                ENDRULE
+                """);
+        assertFalse(outcome.passed());
+        assertTrue(outcome.lost().orElse(0) > 0, outcome::toString);
+    }
+
+    private static Outcome run(String script) throws Exception {
+        Plan plan = new Plan(Rule.parse(Path.of("a.btm"), script), "true");
+        Scratch scratch = Scratch.create("byteman");
+        try {
+            return Runner.run(plan.experiments().get(0), scratch, 1);
+        } finally {
+            scratch.delete();
         }
     }
 
-    /** What a rule says must be its name, or a test would believe in a rule that never struck. */
-    @ParameterizedTest
-    @ValueSource(strings = {Rules.KILL, Rules.FAIL, Rules.DELAY, Rules.CLUSTER})
-    void everyRuleSaysItsName(String script) throws Exception {
-        for (String rule : Rules.names(script)) {
-            assertTrue(Rules.text(script).contains("(\"" + Rules.FIRED + rule), rule);
+    @Test
+    void everyClusterRuleHasAPrefixThatAScenarioLoads() throws Exception {
+        assertFalse(Rules.cluster().isEmpty());
+        for (Rule rule : Rules.cluster()) {
+            assertTrue(rule.name().matches("(bug|fault|step): .*"), "no test loads the rule '" + rule.name() + "'");
         }
     }
 }

@@ -8,6 +8,7 @@ import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.OptionalLong;
 import java.util.Set;
 import java.util.TreeMap;
 import org.agrona.collections.LongHashSet;
@@ -25,7 +26,7 @@ public final class History {
     /** The time of a crash that took nothing from the operating system: all answers count. */
     public static final long NO_CUT = Long.MAX_VALUE;
 
-    private static final int REPORTED = 20;
+    private static final int REPORTED = 10;
     private static final long UNKNOWN = -1;
 
     /**
@@ -38,6 +39,15 @@ public final class History {
 
         public Write version(long known) {
             return new Write(deletes, count, length, known, batch);
+        }
+
+        @Override
+        public String toString() {
+            if (deletes && version == Stave.NO_VERSION) {
+                return "nothing";
+            }
+            String known = version == UNKNOWN ? "" : " version " + version;
+            return deletes ? "delete" + known : "put" + known + " (" + length + " bytes)";
         }
 
         boolean inBatch() {
@@ -89,6 +99,10 @@ public final class History {
     private long floor;
 
     private long acknowledged;
+
+    /** Keys whose last acknowledged write is missing; empty until a store has been checked against all journals. */
+    private OptionalLong lost = OptionalLong.empty();
+
     private long opened;
     private long openFound;
     private long batchesOpen;
@@ -102,6 +116,7 @@ public final class History {
      */
     public void absorb(Path journals, long cut) throws IOException {
         floor = highest;
+        lost = OptionalLong.empty();
         for (String[] line : Journal.read(journals)) {
             Key key = keys.computeIfAbsent(Integer.valueOf(line[1]), number -> new Key());
             long count = Long.parseLong(line[2]);
@@ -162,7 +177,7 @@ public final class History {
         long version = Long.parseLong(line[4]);
         if (version == Stave.NO_VERSION) {
             if (!write.deletes || !key.told.deletes) {
-                violate("key " + line[1] + ": " + write + " was answered with no version, over " + key.told);
+                violate("key " + line[1] + ": " + write + " returned no version although the key held " + key.told);
             }
             return;
         }
@@ -183,11 +198,11 @@ public final class History {
     /** Notes that a version was given: never before, and above all those of earlier epochs (I3). */
     void issued(long version, String to) {
         if (version <= floor) {
-            violate("version " + version + " was given to " + to + " after a reopen, but " + floor
-                    + " was known before");
+            violate("version " + version + " was assigned to " + to + " after a reopen, but " + floor
+                    + " was already in use");
         }
         if (!versions.add(version)) {
-            violate("version " + version + " was given to " + to + " and to another write before");
+            violate("version " + version + " was assigned twice, the second time to " + to);
         }
         highest = Math.max(highest, version);
     }
@@ -199,24 +214,25 @@ public final class History {
      */
     void judge(Stave store, String when) {
         long present = 0;
+        lost = OptionalLong.of(0);
         for (Map.Entry<Integer, Key> each : keys.entrySet()) {
             int number = each.getKey();
             Key key = each.getValue();
             try {
                 settle(number, key, store.getEntry(Values.key(number)));
             } catch (RuntimeException e) {
-                violate("key " + number + ": " + e);
+                lose(key, "key " + number + ": " + e);
             }
             present += key.settled.deletes ? 0 : 1;
         }
         batches.forEach((name, proofs) -> {
             if (proofs.size() > 1) {
-                violate("batch " + name + " is there with some of its writes and not with others");
+                violate("batch " + name + " was applied only in part");
             }
         });
         batches.clear();
         if (violations.isEmpty() && store.stats().keys() != present) {
-            violate("the store holds " + store.stats().keys() + " keys, of which " + present + " were written");
+            violate("the store holds " + store.stats().keys() + " keys instead of " + present);
         }
         report(when);
     }
@@ -228,18 +244,17 @@ public final class History {
         Write found = explain(number, key, entry);
         long version = entry == null ? Stave.NO_VERSION : entry.version();
         if (found == null) {
-            violate("key " + number + ": acknowledged " + key.settled + ", then perhaps " + key.open + ", found "
-                    + describe(number, entry));
+            lose(key, "key " + number + ": expected " + expected(key) + ", found " + describe(entry));
             return;
         }
         boolean older = entry != null ? version < key.seen : found.version != UNKNOWN && found.version < key.seen;
         if (older) {
-            violate("key " + number + ": a reader saw version " + key.seen + " (acknowledged " + key.settled
-                    + ", then perhaps " + key.open + "), and the crash took it back; found " + describe(number, entry));
+            violate("key " + number + ": a reader saw version " + key.seen + " (expected " + expected(key)
+                    + "), which the crash rolled back; found " + describe(entry));
         }
         if (entry != null && version <= key.gone) {
-            violate("key " + number + ": a reader saw version " + key.gone + " deleted, and the crash brought back "
-                    + describe(number, entry));
+            violate("key " + number + ": a reader saw version " + key.gone + " deleted, but the crash resurrected "
+                    + describe(entry));
         }
         proveBatches(number, key, entry);
         if (!key.open.isEmpty()) {
@@ -292,11 +307,18 @@ public final class History {
         }
     }
 
-    private static String describe(int number, @Nullable Entry entry) {
-        return entry == null
-                ? "nothing"
-                : "version " + entry.version() + ", count " + Values.count(number, entry.value()) + ", "
-                        + entry.value().length + " bytes";
+    private static String describe(@Nullable Entry entry) {
+        return entry == null ? "nothing" : "version " + entry.version() + " (" + entry.value().length + " bytes)";
+    }
+
+    private static String expected(Key key) {
+        return key.settled + (key.open.isEmpty() ? "" : " or in-flight " + key.open);
+    }
+
+    /** Records a key that holds the wrong data. That is a lost write unless no write to it was ever acknowledged. */
+    private void lose(Key key, String text) {
+        lost = OptionalLong.of(lost.orElse(0) + (key.settled == Write.NONE ? 0 : 1));
+        violate(text);
     }
 
     private void violate(String text) {
@@ -310,7 +332,12 @@ public final class History {
         }
     }
 
-    /** Acknowledged operations so far. */
+    /** The number of keys whose last acknowledged write is missing; empty if the store has not been checked. */
+    public OptionalLong lost() {
+        return lost;
+    }
+
+    /** The number of acknowledged writes so far. */
     public long acknowledged() {
         return acknowledged;
     }
@@ -318,7 +345,7 @@ public final class History {
     @Override
     public String toString() {
         return acknowledged + " acknowledged writes of " + keys.size() + " keys, " + opened
-                + " keys with writes under way at the crash (" + openFound + " of them found; of " + batchesOpen
-                + " in batches " + batchesFound + ")";
+                + " keys with writes in flight at the crash (" + openFound + " survived; in batches " + batchesFound
+                + " of " + batchesOpen + ")";
     }
 }

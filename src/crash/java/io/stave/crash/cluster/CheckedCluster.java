@@ -23,7 +23,7 @@ final class CheckedCluster implements AutoCloseable {
      * Starts both.
      *
      * @param directory is made, and deleted again unless something was wrong
-     * @param rules of Byteman for the nodes, as {@code Rules.options} returns them
+     * @param rules of Byteman for the nodes, as {@code Rules.clusterOptions} returns them
      * @param release the class path that the nodes run
      * @param clock by how many milliseconds that of the first node is wrong
      * @param drift by how many thousandths that clock runs too fast, from the node's first start on

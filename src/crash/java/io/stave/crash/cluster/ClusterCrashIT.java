@@ -65,9 +65,9 @@ class ClusterCrashIT {
     /** Each bug, and faults that show it. */
     static List<Arguments> bugs() {
         return List.of(
-                        Arguments.of("bug: a read does not ask who leads", "KILL_FOLLOWER"),
-                        Arguments.of("bug: the log is not forced", "POWER_CUT_OF_ALL"),
-                        Arguments.of("bug: votes are not stored", "PAUSE_LEADER,PAUSE_LEADER,START_IN_ANY_ORDER"))
+                        Arguments.of("bug: reads skip the leader check", "KILL_FOLLOWER"),
+                        Arguments.of("bug: the Raft log is not synced", "POWER_CUT_OF_ALL"),
+                        Arguments.of("bug: votes are not persisted", "PAUSE_LEADER,PAUSE_LEADER,START_IN_ANY_ORDER"))
                 .subList(0, Proof.of(1, 1, 3));
     }
 

@@ -75,7 +75,7 @@ public final class ClusterScenario {
         if (steady > 0) {
             options.addAll(List.of("-Xmx512m", "-XX:TieredStopAtLevel=4")); // as servers run
         } else {
-            options.addAll(Rules.options(Rules.CLUSTER, rules, 1, directory));
+            options.addAll(Rules.clusterOptions(rules, directory));
         }
         String release = settings.getOrDefault("release", System.getProperty("java.class.path"));
         try (TestCluster cluster = new TestCluster(directory, isolated, options, release);
@@ -187,7 +187,7 @@ public final class ClusterScenario {
 
     private void report(TestCluster cluster, ClusterChecker judge) {
         System.out.println(judge.report());
-        System.out.println("FailureScenario: " + faults + "; " + cluster.deeds() + "; at most " + longestGap / 1_000_000
+        System.out.println("Faults: " + faults + "; " + cluster.deeds() + "; at most " + longestGap / 1_000_000
                 + " ms without an acknowledged write after a kill of the leader. Seed " + seed);
     }
 }

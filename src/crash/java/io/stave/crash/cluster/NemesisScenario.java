@@ -67,7 +67,7 @@ public final class NemesisScenario {
         Path directory = Path.of(settings.get("directory"));
         SplittableRandom random = new SplittableRandom(Long.parseLong(settings.get("seed")));
         String given = settings.get("schedule");
-        List<String> rules = Rules.options(Rules.CLUSTER, "fault", 1, directory);
+        List<String> rules = Rules.clusterOptions("fault", directory);
         boolean survived;
         do {
             schedule = given != null
@@ -124,7 +124,7 @@ public final class NemesisScenario {
         return judged.judge();
     }
 
-    /** FailureScenario may prevent the backups of a schedule, but nothing excuses a healed cluster. */
+    /** Faults may prevent the backups of a schedule, but nothing excuses a healed cluster. */
     private static void backUp(TestCluster cluster) throws IOException, InterruptedException {
         long begun = System.nanoTime();
         int before = backups(cluster);

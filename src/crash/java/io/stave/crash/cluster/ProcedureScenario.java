@@ -114,7 +114,7 @@ public final class ProcedureScenario {
 
     private int run() throws Exception {
         Path directory = Path.of(settings.get("directory"));
-        List<String> rules = Rules.options(Rules.STEPS, "step", 1, directory);
+        List<String> rules = Rules.clusterOptions("step", directory);
         String release = settings.getOrDefault("release", System.getProperty("java.class.path"));
         boolean survived;
         do {

@@ -1,6 +1,6 @@
 package io.stave.crash.cluster;
 
-import io.stave.crash.byteman.Rules;
+import io.stave.crash.byteman.Rule;
 import io.stave.crash.support.Jvm;
 import io.stave.crash.support.Namespace;
 import io.stave.crash.support.ServerConnection;
@@ -453,7 +453,7 @@ final class TestCluster implements AutoCloseable {
     void awaitStartOrEnd(int which) throws InterruptedException {
         Jvm process = nodes.get(which).process;
         long deadline = System.nanoTime() + PATIENCE.toNanos();
-        while (process.isAlive() && !process.said(READY)) {
+        while (process.isAlive() && !process.printed(READY)) {
             if (System.nanoTime() > deadline) {
                 throw new AssertionError("node " + which + " neither starts nor ends\n" + process.output());
             }
@@ -704,7 +704,7 @@ final class TestCluster implements AutoCloseable {
 
     /** Whether a rule of Byteman has struck anywhere. */
     boolean fired(String rule) {
-        return nodes.stream().anyMatch(node -> node.process != null && node.process.said(Rules.FIRED + rule));
+        return nodes.stream().anyMatch(node -> node.process != null && node.process.printed(Rule.FIRED + rule));
     }
 
     @Override

@@ -140,12 +140,12 @@ public final class Commands {
             }
             kills++;
         } else {
-            writer.order("stop");
+            writer.send("stop");
             writer.await(Run.CLOSED);
             closes++;
         }
-        for (String word : List.of(Run.VIOLATION, Run.TROUBLE, Run.STOPPED)) {
-            if (writer.said(word)) {
+        for (String word : List.of(Run.VIOLATION, Run.ERROR, Run.STOPPED)) {
+            if (writer.printed(word)) {
                 throw new AssertionError("commands that read were beside, and:\n" + writer.output());
             }
         }

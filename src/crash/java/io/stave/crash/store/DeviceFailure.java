@@ -86,9 +86,9 @@ public final class DeviceFailure {
 
     private static void runAndFail(Settings settings, Path filler, int millis) throws Exception {
         try (Jvm child = Jvm.start(Workload.class, List.of(), settings.toArguments())) {
-            child.await(Run.workBefore(settings));
+            child.await(Run.killableAfter(settings));
             Thread.sleep(millis);
-            if (child.said(Run.TROUBLE) || child.said(Run.STOPPED)) {
+            if (child.printed(Run.ERROR) || child.printed(Run.STOPPED)) {
                 throw new AssertionError("Trouble before the disk failed:\n" + child.output());
             }
             Volume.crowd(filler);
@@ -96,7 +96,7 @@ public final class DeviceFailure {
             Thread.sleep(AFTERMATH_MILLIS);
             int exit = child.kill();
             boolean byForce = child.lines(Run.STOPPED).get(0).contains(FORCE);
-            if (exit != Jvm.KILLED || !byForce || child.said(Run.VIOLATION)) {
+            if (exit != Jvm.KILLED || !byForce || child.printed(Run.VIOLATION)) {
                 throw new AssertionError("Exit " + exit + ":\n" + child.output());
             }
         }

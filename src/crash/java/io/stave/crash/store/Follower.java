@@ -76,7 +76,7 @@ public final class Follower {
     }
 
     private void follow() throws Exception {
-        Run.say(Run.OPENED, store.recoveryReport().describe());
+        Run.print(Run.OPENED, store.recoveryReport().describe());
         Thread orders = new Thread(this::takeOrders, "orders");
         orders.setDaemon(true);
         orders.start();
@@ -87,21 +87,21 @@ public final class Follower {
             int number = i;
             threads.add(new Thread(() -> guard(() -> look(number)), "looker-" + i));
         }
-        Run.say(Run.READY, threads.size() + " threads");
+        Run.print(Run.READY, threads.size() + " threads");
         threads.forEach(Thread::start);
         end.await();
         for (Thread thread : threads) {
             thread.join();
         }
         store.refresh();
-        Run.say(HOLDS, fingerprint(store, writers, keys));
+        Run.print(HOLDS, fingerprint(store, writers, keys));
         unmapped();
         store.close();
-        Run.say(
+        Run.print(
                 FOLLOWED,
                 refreshes + " refreshes, " + moves + " of them with something new, " + opens + " opens, " + looks.get()
                         + " looks, " + found.get() + " found a value");
-        Run.say(Run.CLOSED, "");
+        Run.print(Run.CLOSED, "");
     }
 
     private interface Body {
@@ -117,7 +117,7 @@ public final class Follower {
     }
 
     private static void violation(String where, Throwable e) {
-        Run.say(Run.VIOLATION, where + ' ' + e + " at " + Arrays.toString(e.getStackTrace()));
+        Run.print(Run.VIOLATION, where + ' ' + e + " at " + Arrays.toString(e.getStackTrace()));
     }
 
     /**

@@ -94,12 +94,12 @@ class KillCrashIT {
             } else {
                 child.await(Run.READY);
                 openMillis = (System.nanoTime() - opening) / 1_000_000;
-                child.await(Run.workBefore(settings));
+                child.await(Run.killableAfter(settings));
                 Thread.sleep(random.nextInt(SHORTEST_RUN_MILLIS, LONGEST_RUN_MILLIS));
             }
             assertEquals(Jvm.KILLED, child.kill(), () -> "ended by itself:\n" + child.output());
-            killedInOpening += child.said(Run.READY) ? 0 : 1;
-            for (String word : List.of(Run.VIOLATION, Run.TROUBLE, Run.STOPPED)) {
+            killedInOpening += child.printed(Run.READY) ? 0 : 1;
+            for (String word : List.of(Run.VIOLATION, Run.ERROR, Run.STOPPED)) {
                 assertTrue(child.lines(word).isEmpty(), () -> "The disk was well, and yet:\n" + child.output());
             }
         }

@@ -41,7 +41,7 @@ class LargeValueCrashIT {
     /** One byte more: the last chunk is a short one. */
     private final LargeValue value = new LargeValue(seed, Long.getLong("stave.crash.largeBytes", DEFAULT_BYTES) + 1);
 
-    private final Duration patience = Jvm.PATIENCE.plusSeconds(value.length() / BYTES_A_SECOND);
+    private final Duration patience = Jvm.TIMEOUT.plusSeconds(value.length() / BYTES_A_SECOND);
 
     @Test
     void anUploadGoesOnAfterAKillWithTheChunksThatAreMissing() throws Exception {
@@ -116,7 +116,7 @@ class LargeValueCrashIT {
 
     private void end(Jvm child) throws InterruptedException {
         assertEquals(0, child.join(patience), child::output);
-        assertTrue(child.said(Run.CLOSED) && !child.said(Run.VIOLATION), child::output);
+        assertTrue(child.printed(Run.CLOSED) && !child.printed(Run.VIOLATION), child::output);
     }
 
     private void read(Path store, LargeValue expected) throws Exception {

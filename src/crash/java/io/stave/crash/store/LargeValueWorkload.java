@@ -68,7 +68,7 @@ final class LargeValueWorkload {
         Path directory = Path.of(arguments[1]);
         LargeValue value = new LargeValue(Long.parseLong(arguments[2]), Long.parseLong(arguments[3]));
         try (Stave store = Stave.open(directory)) {
-            Run.say(Run.READY, arguments[0]);
+            Run.print(Run.READY, arguments[0]);
             LargeValueWorkload work = new LargeValueWorkload(store, value);
             switch (Deed.valueOf(arguments[0])) {
                 case UPLOAD -> work.upload();
@@ -77,7 +77,7 @@ final class LargeValueWorkload {
                 case READ -> work.read(directory.resolveSibling("transferred"));
             }
         }
-        Run.say(Run.CLOSED, "");
+        Run.print(Run.CLOSED, "");
     }
 
     private void upload() {
@@ -90,19 +90,19 @@ final class LargeValueWorkload {
     private void resume() {
         List<PendingUpload> pending = store.uploads();
         if (pending.size() != 1 || !Arrays.equals(KEY, pending.get(0).key())) {
-            Run.say(Run.VIOLATION, "uploads: " + pending);
+            Run.print(Run.VIOLATION, "uploads: " + pending);
             return;
         }
         if (!Arrays.equals(OLD, store.get(KEY))) {
-            Run.say(Run.VIOLATION, "the key does not hold what it held before the upload");
+            Run.print(Run.VIOLATION, "the key does not hold what it held before the upload");
         }
         try (BlobUpload upload = store.resumeUpload(pending.get(0).id())) {
-            Run.say(FOUND, upload.chunks().toString());
+            Run.print(FOUND, upload.chunks().toString());
             sendMissing(upload);
             long unused = upload.commit();
         }
         if (!store.uploads().isEmpty()) {
-            Run.say(Run.VIOLATION, "an upload is left after the commit");
+            Run.print(Run.VIOLATION, "an upload is left after the commit");
         }
     }
 
@@ -116,7 +116,7 @@ final class LargeValueWorkload {
         missing.removeAll(upload.chunks());
         for (int index : missing) {
             upload.write(index, value.chunk(index, upload.chunkLength()));
-            Run.say(SENT, "" + index);
+            Run.print(SENT, "" + index);
         }
     }
 
@@ -125,7 +125,7 @@ final class LargeValueWorkload {
         long[] said = new long[1];
         InputStream stream = value.stream(read -> {
             while (read >= said[0] * part) {
-                Run.say(PART, "" + said[0]++);
+                Run.print(PART, "" + said[0]++);
             }
         });
         long unused = store.put(KEY, stream);
@@ -134,10 +134,10 @@ final class LargeValueWorkload {
     private void read(Path file) throws IOException {
         try (BlobReader reader = store.openReader(KEY)) {
             if (reader == null) {
-                Run.say(Run.VIOLATION, "the key is absent");
+                Run.print(Run.VIOLATION, "the key is absent");
                 return;
             }
-            Run.say(STREAMED, LargeValue.digest(reader.stream()));
+            Run.print(STREAMED, LargeValue.digest(reader.stream()));
             try (FileChannel target = FileChannel.open(file, StandardOpenOption.CREATE_NEW, StandardOpenOption.WRITE)) {
                 for (long at = 0; at < reader.size(); ) {
                     at += reader.transferTo(at, reader.size() - at, target);
@@ -145,7 +145,7 @@ final class LargeValueWorkload {
             }
         }
         try (InputStream in = Files.newInputStream(file)) {
-            Run.say(TRANSFERRED, LargeValue.digest(in));
+            Run.print(TRANSFERRED, LargeValue.digest(in));
         }
         Files.delete(file);
     }

@@ -51,7 +51,7 @@ class LastWriteTest {
     @MethodSource("modes")
     void besideAnIdleWriter(String mode) throws Exception {
         try (Jvm writer = start(mode, "idle")) {
-            writer.await(Run.WORKED);
+            writer.await(Run.WARMED_UP);
             try (ReadOnlyStave reader = Stave.openReadOnly(store())) {
                 while (!Arrays.equals(LAST, reader.get(KEY))) {
                     TimeUnit.MILLISECONDS.sleep(10);

@@ -36,7 +36,7 @@ final class LastWriter {
             if (arguments[2].equals("die")) {
                 Runtime.getRuntime().halt(Jvm.KILLED);
             }
-            Run.say(Run.WORKED, "");
+            Run.print(Run.WARMED_UP, "");
             while (System.in.read() >= 0) {
                 continue;
             }

@@ -59,11 +59,11 @@ class LinearizabilityCrashIT {
 
     private void runAndKill(Settings settings) throws Exception {
         try (Jvm child = Jvm.start(Workload.class, List.of(), settings.toArguments())) {
-            child.await(Run.workBefore(settings));
+            child.await(Run.killableAfter(settings));
             Thread.sleep(random.nextInt(SHORTEST_RUN_MILLIS, LONGEST_RUN_MILLIS));
             assertEquals(Jvm.KILLED, child.kill(), child::output);
-            for (String word : List.of(Run.VIOLATION, Run.TROUBLE, Run.STOPPED)) {
-                assertFalse(child.said(word), child::output);
+            for (String word : List.of(Run.VIOLATION, Run.ERROR, Run.STOPPED)) {
+                assertFalse(child.printed(word), child::output);
             }
         }
     }

@@ -111,17 +111,17 @@ public final class PowerCuts {
     /** Returns when the power was cut. */
     private long runAndCut(Settings settings, Volume volume) throws Exception {
         try (Jvm child = Jvm.start(Workload.class, List.of(), settings.toArguments())) {
-            child.await(Run.workBefore(settings));
+            child.await(Run.killableAfter(settings));
             Thread.sleep(random.nextInt(SHORTEST_RUN_MILLIS, LONGEST_RUN_MILLIS));
-            if (!child.lines(Run.TROUBLE).isEmpty() || child.said(Run.STOPPED)) {
+            if (!child.lines(Run.ERROR).isEmpty() || child.printed(Run.STOPPED)) {
                 throw new AssertionError("Trouble before the cut:\n" + child.output());
             }
             long cut = volume.cut();
-            child.await(Run.TROUBLE, Run.STOPPED); // no write succeeds any more
+            child.await(Run.ERROR, Run.STOPPED); // no write succeeds any more
             Thread.sleep(AFTERMATH_MILLIS);
             int exit = child.kill();
             refused += child.lines(Run.STOPPED).stream().anyMatch(line -> line.contains(EIO)) ? 1 : 0;
-            if (exit != Jvm.KILLED || child.said(Run.VIOLATION)) {
+            if (exit != Jvm.KILLED || child.printed(Run.VIOLATION)) {
                 throw new AssertionError("Exit " + exit + ":\n" + child.output());
             }
             return cut;

@@ -57,7 +57,7 @@ class ReadOnlyCrashIT {
                 recovered = store.recoveryReport();
                 holds = Follower.fingerprint(store, settings.writers(), KEYS);
             }
-            reader.order("stop");
+            reader.send("stop");
             reader.await(Run.CLOSED, Run.VIOLATION);
             assertHealthy(reader);
             assertEquals(List.of(Follower.HOLDS + ' ' + holds), reader.lines(Follower.HOLDS), recovered::describe);
@@ -83,11 +83,11 @@ class ReadOnlyCrashIT {
                 assertEquals(Jvm.KILLED, writer.kill(), () -> "ended by itself:\n" + writer.output());
                 kills++;
             } else {
-                writer.order("stop");
+                writer.send("stop");
                 writer.await(Run.CLOSED);
                 closes++;
             }
-            for (String word : List.of(Run.VIOLATION, Run.TROUBLE, Run.STOPPED)) {
+            for (String word : List.of(Run.VIOLATION, Run.ERROR, Run.STOPPED)) {
                 assertTrue(writer.lines(word).isEmpty(), () -> "A reader beside, and:\n" + writer.output());
             }
         }

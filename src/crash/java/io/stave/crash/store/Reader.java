@@ -62,8 +62,8 @@ final class Reader implements Runnable {
     /** Keys that are written together, in this order: none may be of an older batch than the key before it (I5). */
     private void lookAtFamily(int writer) {
         long batch = 0;
-        for (int i = 0; i < Settings.FAMILY_KEYS; i++) {
-            int key = writer * Values.KEYS_APART + Settings.FAMILY + i;
+        for (int i = 0; i < Settings.BATCH_KEYS; i++) {
+            int key = writer * Values.KEYS_APART + Settings.BATCH_BASE + i;
             long version = look(key);
             if (version == UNREAD) {
                 return;
@@ -85,7 +85,7 @@ final class Reader implements Runnable {
         } catch (StoreClosedException e) {
             throw e;
         } catch (StaveException | InternalError e) { // the latter is what reading a mapped page of a lost disk ends in
-            run.trouble("read", e);
+            run.error("read", e);
             return UNREAD;
         }
         Seen before = seen.get(key);

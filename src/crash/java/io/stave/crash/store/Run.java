@@ -9,14 +9,14 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 
 /**
- * What the threads of one workload share: the store, the end, and the one way to speak to the parent, a line on the
- * standard output that begins with a word.
+ * State shared by the threads of a workload: the store, the stop signal and the channel to the parent process. Each
+ * line of standard output starts with a tag:
  *
  * <ul>
- *   <li>{@code OPENING}, {@code OPENED}, {@code READY}, {@code WORKED}, {@code CLOSED}: how far it has come;
- *   <li>{@code STOPPED}: the store has stopped writing (I8);
- *   <li>{@code TROUBLE}: the store threw, which it may do when its disk fails and never else;
- *   <li>{@code VIOLATION}: something that must never be.
+ *   <li>{@code OPENING}, {@code OPENED}, {@code READY}, {@code WARMED_UP}, {@code CLOSED}: progress;
+ *   <li>{@code STOPPED}: the store has failed and rejects writes (I8);
+ *   <li>{@code ERROR}: the store threw, which is allowed only under an I/O fault;
+ *   <li>{@code VIOLATION}: an invariant was broken.
  * </ul>
  */
 public final class Run {
@@ -24,14 +24,14 @@ public final class Run {
     static final String OPENING = "OPENING";
     static final String OPENED = "OPENED";
     public static final String READY = "READY";
-    public static final String WORKED = "WORKED";
+    public static final String WARMED_UP = "WARMED_UP";
     public static final String STOPPED = "STOPPED";
     public static final String CLOSED = "CLOSED";
-    public static final String TROUBLE = "TROUBLE";
+    public static final String ERROR = "ERROR";
     public static final String VIOLATION = "VIOLATION";
 
-    /** So many writes are called work: they fill some segments of 64 KiB. */
-    private static final int WORK = 400;
+    /** Enough writes to fill several 64 KiB segments. */
+    private static final int WARM_UP_WRITES = 400;
 
     final Settings settings;
     public final Stave store;
@@ -39,7 +39,7 @@ public final class Run {
     private final CountDownLatch end = new CountDownLatch(1);
     private final AtomicInteger acknowledged = new AtomicInteger();
     private final AtomicBoolean stopped = new AtomicBoolean();
-    private final ConcurrentHashMap<String, Boolean> troubles = new ConcurrentHashMap<>();
+    private final ConcurrentHashMap<String, Boolean> reportedErrors = new ConcurrentHashMap<>();
 
     Run(Settings settings, Stave store) {
         this.settings = settings;
@@ -58,7 +58,7 @@ public final class Run {
         end.await();
     }
 
-    /** Waits, but not beyond the end. */
+    /** Sleeps until the time has elapsed or the workload ends. */
     void pause(long micros) {
         try {
             boolean unused = end.await(micros, TimeUnit.MICROSECONDS);
@@ -67,40 +67,42 @@ public final class Run {
         }
     }
 
-    /** Notes that a write was acknowledged. */
+    /** Counts an acknowledged write. */
     public void acknowledged() {
-        if (acknowledged.incrementAndGet() == WORK) {
-            say(WORKED, WORK + " writes");
+        int writes = acknowledged.incrementAndGet();
+        Arming.acknowledged(writes);
+        if (writes == WARM_UP_WRITES) {
+            print(WARMED_UP, WARM_UP_WRITES + " writes");
         }
     }
 
-    /** Notes that the store has stopped writing. */
+    /** Reports, once, that the store has failed. */
     void stopped(StoreFailedException e) {
         if (stopped.compareAndSet(false, true)) {
-            say(STOPPED, e.getMessage());
+            print(STOPPED, e.getMessage());
         }
     }
 
-    /** Notes that the store threw; each kind of trouble once. */
-    void trouble(String where, Throwable e) {
-        if (troubles.putIfAbsent(where + e.getClass(), true) == null) {
-            say(TROUBLE, where + ' ' + e);
+    /** Reports an exception, once per place and type. */
+    void error(String where, Throwable e) {
+        if (reportedErrors.putIfAbsent(where + e.getClass(), true) == null) {
+            print(ERROR, where + ' ' + e);
         }
     }
 
     void violation(String text) {
-        say(VIOLATION, text);
+        print(VIOLATION, text);
     }
 
     /**
-     * What to wait for before a workload is killed: every other one has written something by then, however busy the
-     * machine; the others may die before their first write.
+     * The tag to wait for before killing a workload. Odd epochs are guaranteed to have written, however busy the
+     * machine is; even ones may die before their first write.
      */
-    static String workBefore(Settings settings) {
-        return settings.epoch() % 2 == 1 ? WORKED : READY;
+    static String killableAfter(Settings settings) {
+        return settings.epoch() % 2 == 1 ? WARMED_UP : READY;
     }
 
-    static void say(String word, String text) {
-        System.out.println(word + ' ' + text.replace('\n', '|'));
+    static void print(String tag, String text) {
+        System.out.println(tag + ' ' + text.replace('\n', '|'));
     }
 }

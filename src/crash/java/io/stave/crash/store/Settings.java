@@ -9,21 +9,20 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * What a workload is told, and what its verifier has to know of it. Passed to the child as {@code name=value}
- * arguments.
+ * The configuration of a workload, shared with its verifier. Passed to the child as {@code name=value} arguments.
  *
  * @param store the store's directory
- * @param journals where the journals go; outside of the store, and on another file system than one that will be cut off
- * @param epoch number of this run over the same store, 1 or more: no count occurs in two epochs
- * @param seed of all random choices
- * @param writers number of writing threads, each with keys of its own
- * @param readers number of reading threads
- * @param clients number of threads that read and write the same few keys
- * @param keys number of keys of each writer
- * @param merging whether a thread merges all the time
- * @param segmentLength length of a segment in bytes
- * @param durability what an acknowledgement promises
- * @param largeValues whether the longer values lie in files of their own
+ * @param journals the journal directory: outside the store, and not on a file system that the test will shut down
+ * @param epoch the number of this run over the same store, from 1; write counters are unique across epochs
+ * @param seed the seed of all random choices
+ * @param writers the number of writer threads, each with its own keys
+ * @param readers the number of reader threads
+ * @param clients the number of threads that read and write a few shared keys
+ * @param keys the number of keys per writer
+ * @param merging whether a thread merges continuously
+ * @param segmentLength the segment length in bytes
+ * @param durability the durability of acknowledged writes
+ * @param largeValues whether long values are stored as blobs
  */
 public record Settings(
         Path store,
@@ -39,25 +38,23 @@ public record Settings(
         Durability durability,
         boolean largeValues) {
 
-    /**
-     * Behind this one come the keys of a writer that it only ever writes together, all in one batch and in their order.
-     */
-    static final int FAMILY = 900_000;
+    /** Start of the keys that a writer always writes together, in order and in one batch. */
+    static final int BATCH_BASE = 900_000;
 
-    /** How many keys that are. */
-    static final int FAMILY_KEYS = 8;
+    /** The number of those keys. */
+    static final int BATCH_KEYS = 8;
 
-    /** Values of more bytes become blobs, where there are any. */
-    private static final int BLOBS_FROM = 2000;
+    /** Longer values become blobs if {@link #largeValues} is set. */
+    private static final int BLOB_THRESHOLD = 2000;
 
     /** Eight writers in SYNC, two readers, a merge in a loop, segments of 64 KiB. */
     public static Settings of(Path store, Path journals, long seed) {
         return new Settings(store, journals, 1, seed, 8, 2, 0, 200, true, 64 * 1024, Durability.SYNC, false);
     }
 
-    /** The next run over the same store: journals of its own, more keys, other choices. */
+    /** Settings for the next run over the same store, with new journals, more keys and a new seed. */
     public Settings epoch(int next, Path nextJournals) {
-        int more = Math.min(4_000, keys + 40);
+        int nextKeys = Math.min(4_000, keys + 40);
         long nextSeed = seed * 0x9E3779B97F4A7C15L + next;
         return new Settings(
                 store,
@@ -67,33 +64,32 @@ public record Settings(
                 writers,
                 readers,
                 clients,
-                more,
+                nextKeys,
                 merging,
                 segmentLength,
                 durability,
                 largeValues);
     }
 
-    public Settings durability(Durability other) {
-        return workload(writers, readers, clients, merging, other, largeValues);
+    public Settings durability(Durability mode) {
+        return workload(writers, readers, clients, merging, mode, largeValues);
     }
 
     public Settings withoutMerge() {
         return workload(writers, readers, clients, false, durability, largeValues);
     }
 
-    /** So many clients in the place of writers and readers. */
+    /** Replaces the writers and readers with clients. */
     Settings clients(int number) {
         return workload(0, 0, number, merging, durability, largeValues);
     }
 
-    Settings largeValues(boolean some) {
-        return workload(writers, readers, clients, merging, durability, some);
+    Settings largeValues(boolean blobs) {
+        return workload(writers, readers, clients, merging, durability, blobs);
     }
 
-    /** The same run over the same store with another workload. */
     private Settings workload(
-            int newWriters, int newReaders, int newClients, boolean merge, Durability promise, boolean some) {
+            int newWriters, int newReaders, int newClients, boolean merge, Durability mode, boolean blobs) {
         return new Settings(
                 store,
                 journals,
@@ -105,13 +101,13 @@ public record Settings(
                 keys,
                 merge,
                 segmentLength,
-                promise,
-                some);
+                mode,
+                blobs);
     }
 
     public Options options() {
         Options options = Options.defaults().segmentLength(segmentLength).durability(durability);
-        return largeValues ? options.blobThreshold(BLOBS_FROM).blobChunkLength(BlobReference.MIN_CHUNK) : options;
+        return largeValues ? options.blobThreshold(BLOB_THRESHOLD).blobChunkLength(BlobReference.MIN_CHUNK) : options;
     }
 
     public List<String> toArguments() {
@@ -130,7 +126,7 @@ public record Settings(
                 "largeValues=" + largeValues);
     }
 
-    static Settings parse(String[] arguments) {
+    public static Settings parse(String[] arguments) {
         Map<String, String> values = new HashMap<>();
         for (String argument : arguments) {
             int equals = argument.indexOf('=');

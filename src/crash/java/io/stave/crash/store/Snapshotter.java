@@ -65,7 +65,7 @@ final class Snapshotter implements Runnable {
         } catch (StoreFailedException | StoreClosedException e) {
             throw e;
         } catch (StaveException e) {
-            run.trouble("snapshot", e);
+            run.error("snapshot", e);
         }
     }
 
@@ -101,9 +101,9 @@ final class Snapshotter implements Runnable {
     /** Keys that are written together have versions that follow each other, or are all absent (I5). */
     private void checkFamilies(Snapshot snapshot, Map<Integer, Long> versions) {
         for (int writer = 0; writer < run.settings.writers(); writer++) {
-            int first = writer * Values.KEYS_APART + Settings.FAMILY;
+            int first = writer * Values.KEYS_APART + Settings.BATCH_BASE;
             Long start = versions.get(first);
-            for (int i = 1; i < Settings.FAMILY_KEYS; i++) {
+            for (int i = 1; i < Settings.BATCH_KEYS; i++) {
                 Long version = versions.get(first + i);
                 boolean together = start == null ? version == null : version != null && version == start + i;
                 if (!together) {

@@ -14,57 +14,59 @@ import java.util.List;
 import java.util.SplittableRandom;
 
 /**
- * The child: opens a store and puts, overwrites, deletes, compares and sets, applies batches, reads, takes snapshots
- * and merges, with all threads at once, until it is told to stop or dies. It must be possible to kill it at any moment:
- * what it must account for is in its journals by then.
+ * A child JVM that runs puts, deletes, conditional writes, batches, reads, snapshots and merges concurrently until it
+ * is stopped or killed. It may be killed at any time, because each write is journaled before it is issued.
  *
- * <p>Orders come on the standard input: {@code stop} ends the work and closes the store. The end of the input is the
- * end of the parent, and then of the child.
+ * <p>The line {@code stop} on standard input ends the workload and closes the store. End of input means that the parent
+ * has died, and halts the child.
  */
 public final class Workload {
 
     /** Exit code if the store could not be opened. */
-    static final int NOT_OPENED = 4;
+    public static final int NOT_OPENED = 4;
 
-    private static final int ORPHAN = 3;
+    private static final int ORPHANED = 3;
 
     private Workload() {}
 
-    /** Runs the workload that the arguments describe: those of {@link Settings}. */
+    /** Takes the arguments of {@link Settings#toArguments()}. */
     public static void main(String[] arguments) throws Exception {
         Settings settings = Settings.parse(arguments);
-        Run.say(Run.OPENING, "epoch " + settings.epoch() + ", seed " + settings.seed());
+        Run.print(Run.OPENING, "epoch " + settings.epoch() + ", seed " + settings.seed());
         Stave store;
         try {
             store = Stave.open(settings.store(), settings.options());
         } catch (StaveException e) {
-            Run.say(e instanceof CorruptionException ? Run.VIOLATION : Run.TROUBLE, "open " + e);
+            Run.print(e instanceof CorruptionException ? Run.VIOLATION : Run.ERROR, "open " + e);
             System.exit(NOT_OPENED);
             return;
         }
-        Run.say(Run.OPENED, store.recoveryReport().describe());
+        Run.print(Run.OPENED, store.recoveryReport().describe());
         Run run = new Run(settings, store);
         List<Thread> writers = writers(run);
-        List<Thread> others = others(run);
-        Thread orders = new Thread(() -> takeOrders(run), "orders");
-        orders.setDaemon(true);
-        orders.start();
-        Run.say(Run.READY, writers.size() + " writers"); // before they start: the first step of one may be the end
+        List<Thread> background = background(run);
+        Thread commands = new Thread(() -> readCommands(run), "commands");
+        commands.setDaemon(true);
+        commands.start();
+        Run.print(Run.READY, writers.size() + " writers"); // first, since any write may trigger a kill
         writers.forEach(Thread::start);
-        others.forEach(Thread::start);
+        background.forEach(Thread::start);
         run.awaitEnd();
         join(writers);
-        close(run); // while the others are in the middle of something
-        join(others);
+        close(run); // races with reads, snapshots and merges
+        join(background);
     }
 
     private static void close(Run run) {
+        Arming.closing();
         try {
             run.store.close();
-            Run.say(Run.CLOSED, "");
+            Run.print(Run.CLOSED, "");
         } catch (StoreFailedException e) {
-            run.stopped(e); // closed nevertheless
-            Run.say(Run.CLOSED, "without a last force");
+            run.stopped(e); // the store is closed regardless
+            Run.print(Run.CLOSED, "without a final sync");
+        } catch (StaveException e) {
+            run.error("close", e);
         }
     }
 
@@ -85,7 +87,7 @@ public final class Workload {
         return threads;
     }
 
-    private static List<Thread> others(Run run) throws IOException {
+    private static List<Thread> background(Run run) throws IOException {
         List<Thread> threads = new ArrayList<>();
         for (int i = 0; i < run.settings.readers(); i++) {
             threads.add(new Thread(new Reader(run, i), "reader-" + i));
@@ -113,22 +115,22 @@ public final class Workload {
                     run.violation("merge " + e);
                     return;
                 }
-                run.trouble("merge", e);
+                run.error("merge", e);
             }
             run.pause(random.nextInt(20_000));
         }
     }
 
-    private static void takeOrders(Run run) {
+    private static void readCommands(Run run) {
         try (BufferedReader in = new BufferedReader(new InputStreamReader(System.in, StandardCharsets.US_ASCII))) {
-            for (String order = in.readLine(); order != null; order = in.readLine()) {
-                if (order.equals("stop")) {
+            for (String command = in.readLine(); command != null; command = in.readLine()) {
+                if (command.equals("stop")) {
                     run.end();
                 }
             }
         } catch (IOException e) {
-            // As good as the end of the input.
+            // Equivalent to end of input.
         }
-        Runtime.getRuntime().halt(ORPHAN);
+        Runtime.getRuntime().halt(ORPHANED);
     }
 }

@@ -68,7 +68,7 @@ final class Writer implements Runnable {
         } catch (StoreFailedException e) {
             run.stopped(e); // the operation under way stays open in the journal: nobody knows whether it happened
         } catch (InternalError e) {
-            run.trouble("writer", e); // what reading a mapped page of a lost disk ends in
+            run.error("writer", e); // what reading a mapped page of a lost disk ends in
         } catch (Exception | Error e) {
             run.violation("writer " + number + ' ' + e);
         }
@@ -152,7 +152,7 @@ final class Writer implements Runnable {
                         + now.version + ", and wrote version " + version);
             }
         } catch (StoreFullException | StoreIOException e) {
-            run.trouble("write", e);
+            run.error("write", e);
         }
     }
 
@@ -203,8 +203,8 @@ final class Writer implements Runnable {
     private void family() {
         Map<Integer, Integer> lengths = new LinkedHashMap<>();
         int length = random.nextInt(40) == 0 ? 40_000 : random.nextInt(Values.HEADER_LENGTH, 500);
-        for (int i = 0; i < Settings.FAMILY_KEYS; i++) {
-            lengths.put(number * Values.KEYS_APART + Settings.FAMILY + i, length);
+        for (int i = 0; i < Settings.BATCH_KEYS; i++) {
+            lengths.put(number * Values.KEYS_APART + Settings.BATCH_BASE + i, length);
         }
         apply(new Batch(), lengths);
     }
@@ -240,7 +240,7 @@ final class Writer implements Runnable {
             result = random.nextBoolean() ? store.apply(batch) : join(store.applyAsync(batch));
         } catch (StoreFullException | StoreIOException e) {
             lengths.keySet().forEach(key -> journal.not(key, c));
-            run.trouble("batch", e);
+            run.error("batch", e);
             run.pause(1_000);
             return;
         }
@@ -267,7 +267,7 @@ final class Writer implements Runnable {
                 run.violation("writer " + number + ": a batch with a wrong condition was applied: " + result);
             }
         } catch (StoreFullException | StoreIOException e) {
-            run.trouble("batch", e);
+            run.error("batch", e);
         }
     }
 
@@ -289,7 +289,7 @@ final class Writer implements Runnable {
             version = write.getAsLong();
         } catch (StoreFullException | StoreIOException e) {
             journal.not(key, c);
-            run.trouble("write", e);
+            run.error("write", e);
             run.pause(1_000);
             return;
         }

@@ -16,29 +16,29 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
 
 /**
- * A child JVM whose output is read as it comes. It runs the JDK and the class path of the parent, starts fast and stays
- * small, and ends when the parent does: its standard input ends then.
+ * A child JVM whose output is collected as it arrives. It uses the parent's JDK and class path, is tuned for fast
+ * startup, and sees end of input when the parent exits.
  */
 public final class Jvm implements AutoCloseable {
 
-    /** Exit code of a process that was ended by SIGKILL. */
+    /** Exit code of a process killed by SIGKILL. */
     public static final int KILLED = 128 + 9;
 
-    /** Exit code of a JVM that Byteman's {@code killJVM} has ended. */
+    /** Exit code of a JVM halted by Byteman's {@code killJVM}. */
     public static final int KILLED_BY_RULE = 255;
 
-    /** Nothing a child does takes so long on the slowest machine: a hang is a failure. */
-    public static final Duration PATIENCE = Duration.ofMinutes(10);
+    /** The default timeout, long enough on the slowest machine that only a hang exceeds it. */
+    public static final Duration TIMEOUT = Duration.ofMinutes(10);
 
-    /** So many lines are shown again before all others. */
-    private static final int LAST_LINES = 40;
+    /** The number of trailing lines that {@link #output()} shows first. */
+    private static final int TAIL_LINES = 40;
 
     private final Process process;
     private final Thread listener;
 
     // Guarded by this.
     private final List<String> lines = new ArrayList<>();
-    private boolean silent;
+    private boolean outputClosed;
 
     private Jvm(Process process) {
         this.process = process;
@@ -51,13 +51,13 @@ public final class Jvm implements AutoCloseable {
         return start(List.of(), main, options, arguments);
     }
 
-    /** Starts a JVM behind a command that ends in executing another, such as {@code unshare}. */
+    /** Starts a JVM through a wrapper command such as {@code unshare}. */
     public static Jvm start(List<String> prefix, Class<?> main, List<String> options, List<String> arguments)
             throws IOException {
         return start(prefix, System.getProperty("java.class.path"), main.getName(), options, arguments);
     }
 
-    /** Likewise, with another class path. */
+    /** Starts a JVM through a wrapper command, with the given class path. */
     public static Jvm start(
             List<String> prefix, String classPath, String main, List<String> options, List<String> arguments)
             throws IOException {
@@ -80,61 +80,75 @@ public final class Jvm implements AutoCloseable {
                 }
             }
         } catch (IOException e) {
-            // The child died; what it said before counts.
+            // The child died. Keep the output read so far.
         }
         synchronized (this) {
-            silent = true;
+            outputClosed = true;
             notifyAll();
         }
     }
 
     /**
-     * Waits until a line begins with one of some words.
+     * Waits until a line starts with one of the given tags.
      *
-     * @throws AssertionError if the child ends, or time is up, before that
+     * @throws AssertionError if the child exits or the timeout expires first
      */
-    public void await(String... words) throws InterruptedException {
-        await(PATIENCE, () -> Arrays.stream(words).anyMatch(this::said), Arrays.toString(words));
+    public void await(String... tags) throws InterruptedException {
+        await(TIMEOUT, () -> Arrays.stream(tags).anyMatch(this::printed), Arrays.toString(tags));
     }
 
-    /** Waits until what it has said is enough; throws as {@link #await(String...)}. */
-    public synchronized void await(Duration patience, BooleanSupplier enough, String what) throws InterruptedException {
-        long deadline = System.nanoTime() + patience.toNanos();
-        while (!enough.getAsBoolean()) {
-            long left = deadline - System.nanoTime();
-            if (silent || left <= 0) {
-                throw new AssertionError(
-                        (silent ? "The child ended" : "Time was up") + " before it said " + what + ":\n" + output());
-            }
-            TimeUnit.NANOSECONDS.timedWait(this, left);
+    /** Waits for a condition on the output, and throws like {@link #await(String...)}. */
+    public synchronized void await(Duration timeout, BooleanSupplier condition, String what)
+            throws InterruptedException {
+        if (!waitUntil(timeout, condition)) {
+            throw new AssertionError(
+                    (outputClosed ? "The child exited before " : "Timed out waiting for ") + what + ":\n" + output());
         }
     }
 
-    /** Whether a line began with a word. */
-    public synchronized boolean said(String word) {
-        return lines.stream().anyMatch(line -> line.startsWith(word));
+    /** Waits for a condition on the child's output. Returns false if the child exits or the timeout expires first. */
+    public synchronized boolean waitUntil(Duration timeout, BooleanSupplier condition) throws InterruptedException {
+        long deadline = System.nanoTime() + timeout.toNanos();
+        while (!condition.getAsBoolean()) {
+            long left = deadline - System.nanoTime();
+            if (outputClosed || left <= 0) {
+                return false;
+            }
+            TimeUnit.NANOSECONDS.timedWait(this, left);
+        }
+        return true;
     }
 
-    /** The lines that begin with a word. */
-    public synchronized List<String> lines(String word) {
-        return lines.stream().filter(line -> line.startsWith(word)).toList();
+    /** Whether the child has closed its output, which it does by exiting. */
+    public synchronized boolean hasEnded() {
+        return outputClosed;
     }
 
-    /** All it has said; the end first, if that is long, for it is there that a child says what went wrong. */
+    /** Whether any line of output starts with the tag. */
+    public synchronized boolean printed(String tag) {
+        return lines.stream().anyMatch(line -> line.startsWith(tag));
+    }
+
+    /** The lines of output that start with the tag. */
+    public synchronized List<String> lines(String tag) {
+        return lines.stream().filter(line -> line.startsWith(tag)).toList();
+    }
+
+    /** The whole output. Long output is preceded by its tail, which usually explains a failure. */
     public synchronized String output() {
-        int from = lines.size() - LAST_LINES;
+        int from = lines.size() - TAIL_LINES;
         return from <= 0
                 ? indented(lines)
-                : indented(lines.subList(from, lines.size())) + "\nAll of it:\n" + indented(lines);
+                : indented(lines.subList(from, lines.size())) + "\nFull output:\n" + indented(lines);
     }
 
     private static String indented(List<String> lines) {
         return "  " + String.join("\n  ", lines);
     }
 
-    /** Gives an order: a line on the child's standard input. */
-    public void order(String order) throws IOException {
-        process.getOutputStream().write((order + '\n').getBytes(StandardCharsets.US_ASCII));
+    /** Writes a line to the child's standard input. */
+    public void send(String line) throws IOException {
+        process.getOutputStream().write((line + '\n').getBytes(StandardCharsets.US_ASCII));
         process.getOutputStream().flush();
     }
 
@@ -142,7 +156,7 @@ public final class Jvm implements AutoCloseable {
         return process.isAlive();
     }
 
-    /** SIGSTOP; returns when none of its threads runs any more. */
+    /** Sends SIGSTOP and waits until every thread has stopped. */
     public void pause() throws IOException, InterruptedException {
         signal("STOP");
         while (!isPaused()) {
@@ -150,12 +164,12 @@ public final class Jvm implements AutoCloseable {
         }
     }
 
-    /** SIGCONT. */
+    /** Sends SIGCONT. */
     public void resume() throws IOException, InterruptedException {
         signal("CONT");
     }
 
-    /** SIGTERM. */
+    /** Sends SIGTERM. */
     public void terminate() throws IOException, InterruptedException {
         signal("TERM");
     }
@@ -165,7 +179,7 @@ public final class Jvm implements AutoCloseable {
         int unused = new ProcessBuilder("kill", "-" + name, pid).start().waitFor();
     }
 
-    /** Whether each thread is stopped, or in a call of the kernel behind which it will stop. */
+    /** Whether every thread is stopped, or is in a system call and will stop when it returns. */
     private boolean isPaused() throws IOException {
         try (DirectoryStream<Path> threads =
                 Files.newDirectoryStream(Path.of("/proc", String.valueOf(process.pid()), "task"))) {
@@ -181,30 +195,30 @@ public final class Jvm implements AutoCloseable {
         }
     }
 
-    /** SIGKILL; returns the exit code. */
+    /** Sends SIGKILL and returns the exit code. */
     public int kill() throws InterruptedException {
         process.destroyForcibly();
         return join();
     }
 
     /**
-     * Waits for the end; returns the exit code.
+     * Waits for the child to exit and returns its exit code.
      *
-     * @throws AssertionError if it does not come
+     * @throws AssertionError if the timeout expires first
      */
     public int join() throws InterruptedException {
-        return join(PATIENCE);
+        return join(TIMEOUT);
     }
 
-    public int join(Duration patience) throws InterruptedException {
-        if (!process.waitFor(patience.toMillis(), TimeUnit.MILLISECONDS)) {
-            throw new AssertionError("The child does not end:\n" + output());
+    public int join(Duration timeout) throws InterruptedException {
+        if (!process.waitFor(timeout.toMillis(), TimeUnit.MILLISECONDS)) {
+            throw new AssertionError("The child did not exit:\n" + output());
         }
         listener.join();
         return process.exitValue();
     }
 
-    /** Ends the child if it still runs. */
+    /** Kills the child if it is still running. */
     @Override
     public void close() {
         process.destroyForcibly();

@@ -1,0 +1,80 @@
+package io.stave.crash.byteman;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.fail;
+
+import io.stave.crash.support.Scratch;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.DynamicTest;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.TestFactory;
+
+/**
+ * The Byteman suite: whichever kill, I/O failure or delay a rule injects, no acknowledged write is lost.
+ *
+ * <p>{@code -Dbyteman} runs every rule of the library and {@code -Dbyteman=TEXT} those whose name contains the text.
+ * Without the property it runs a sample. See {@code src/crash/README.md}.
+ */
+@Tag("byteman")
+@Tag("proof")
+class BytemanCrashIT {
+
+    private static final Path REPORT = Path.of("target", "byteman-report.txt");
+
+    private final long seed = Long.getLong("stave.crash.seed", System.nanoTime());
+    private final long start = System.nanoTime();
+
+    @TestFactory
+    Stream<DynamicTest> rules() throws Exception {
+        Files.deleteIfExists(REPORT);
+        Plan plan = new Plan(Rules.library(), System.getProperty("byteman"));
+        System.out.println("Byteman suite: running " + plan.scope());
+        Map<Rule, String> typeErrors = Rules.typeErrors(plan.rules());
+        Report report = new Report(plan, seed);
+        return Stream.concat(
+                plan.experiments().stream()
+                        .map(each -> DynamicTest.dynamicTest(each.name(), () -> run(plan, each, typeErrors, report))),
+                Stream.of(DynamicTest.dynamicTest("ran " + plan.scope(), () -> finish(report))));
+    }
+
+    private void run(Plan plan, Experiment experiment, Map<Rule, String> typeErrors, Report report) throws Exception {
+        List<String> errors = experiment.rules().stream()
+                .filter(typeErrors::containsKey)
+                .map(typeErrors::get)
+                .toList();
+        Outcome outcome = errors.isEmpty() ? inject(experiment) : Outcome.notRun(experiment, errors);
+        report.add(outcome);
+        System.out.printf(
+                "[%d/%d] %s: %s%n",
+                plan.experiments().indexOf(experiment) + 1,
+                plan.experiments().size(),
+                experiment.name(),
+                outcome.passed() ? "ok" : "FAILED");
+        if (!outcome.passed()) {
+            fail(report.describeFailure(outcome));
+        }
+    }
+
+    /** Keeps the files of a failed experiment as evidence. */
+    private Outcome inject(Experiment experiment) throws Exception {
+        Scratch scratch = Scratch.create("byteman");
+        Outcome outcome = Runner.run(experiment, scratch, seed);
+        if (outcome.passed()) {
+            scratch.delete();
+        }
+        return outcome;
+    }
+
+    private void finish(Report report) throws IOException {
+        String text = report.render(Duration.ofNanos(System.nanoTime() - start));
+        Files.writeString(REPORT, text);
+        System.out.println('\n' + text + "The report is in " + REPORT);
+        assertEquals(List.of(), report.notRun().stream().map(Rule::name).toList(), "rules that no test ran");
+    }
+}
