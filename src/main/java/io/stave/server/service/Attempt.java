@@ -18,28 +18,11 @@ public sealed interface Attempt<T extends @Nullable Object> {
     /** The request ended with an error for the client. */
     record Failed<T extends @Nullable Object>(ServiceException error) implements Attempt<T> {}
 
-    /** There is no result yet, and sending the request again is safe. */
-    record Retryable<T extends @Nullable Object>(Cause cause) implements Attempt<T> {}
-
-    /** Why an attempt is {@link Retryable}. */
-    enum Cause {
-        /** This node knows of no leader. */
-        NO_LEADER,
-        /** This node is not the leader, or is not yet or no longer accepting writes. */
-        NOT_LEADER,
-        /** The sender's deadline passed before the write reached the log. */
-        EXPIRED,
-        /** The leader needs the cluster's wall-clock time and does not know it yet. */
-        CLOCK_UNKNOWN,
-        /** The peer was not reached or declined the request. The wire format does not say why. */
-        PEER_UNAVAILABLE,
-        /** The replica could not confirm that it has every acknowledged write. */
-        NOT_UP_TO_DATE,
-        /** The keys have moved to another shard. */
-        MOVED,
-        /** The request may have been executed, but repeating it is harmless. */
-        IDEMPOTENT
-    }
+    /**
+     * There is no result yet, and sending the request again is safe: either it was not executed, for example for lack
+     * of a leader, or it is idempotent.
+     */
+    record Retryable<T extends @Nullable Object>() implements Attempt<T> {}
 
     static <T extends @Nullable Object> Attempt<T> done(T value) {
         return new Done<>(value);
@@ -49,8 +32,8 @@ public sealed interface Attempt<T extends @Nullable Object> {
         return new Failed<>(error);
     }
 
-    static <T extends @Nullable Object> Attempt<T> retry(Cause cause) {
-        return new Retryable<>(cause);
+    static <T extends @Nullable Object> Attempt<T> retry() {
+        return new Retryable<>();
     }
 
     /**
@@ -76,6 +59,6 @@ public sealed interface Attempt<T extends @Nullable Object> {
         if (this instanceof Done<T> done) {
             return done(function.apply(done.value()));
         }
-        return this instanceof Failed<T> failed ? failed(failed.error()) : retry(((Retryable<T>) this).cause());
+        return this instanceof Failed<T> failed ? failed(failed.error()) : retry();
     }
 }

@@ -19,7 +19,6 @@ import io.stave.server.cluster.wire.Authority;
 import io.stave.server.cluster.wire.Network;
 import io.stave.server.cluster.wire.TransferPace;
 import io.stave.server.service.Attempt;
-import io.stave.server.service.Attempt.Cause;
 import io.stave.server.service.ServiceException;
 import io.stave.server.service.ServiceException.Reason;
 import io.stave.server.service.Transaction.Outcome;
@@ -67,7 +66,7 @@ class EngineTest {
     /** Or it would be sent again, and count twice. */
     @Test
     void onlyAWriteThatTheEngineHasNotTakenLooksAsIfNothingWasDone() {
-        assertEquals(Attempt.retry(Cause.NOT_LEADER), answer(new Status(RaftError.EPERM, "Is not leader.")));
+        assertEquals(Attempt.retry(), answer(new Status(RaftError.EPERM, "Is not leader.")));
         assertEquals(Reason.BUSY, refusal(new Status(RaftError.EBUSY, "too many")));
         assertEquals(Reason.OUTCOME_UNKNOWN, refusal(new Status(RaftError.EPERM, "Leader stepped down.")));
         assertEquals(Reason.OUTCOME_UNKNOWN, refusal(new Status(RaftError.ESTATEMACHINE, "failed")));

@@ -22,7 +22,6 @@ import io.stave.server.cluster.wire.Listener;
 import io.stave.server.cluster.wire.Network;
 import io.stave.server.replica.codec.OutcomeCodec;
 import io.stave.server.service.Attempt;
-import io.stave.server.service.Attempt.Cause;
 import io.stave.server.service.Command;
 import io.stave.server.service.Command.Put;
 import io.stave.server.service.Hash;
@@ -68,7 +67,7 @@ class LeaderClientTest {
         ServiceException full = new ServiceException(Reason.DISK_FULL, "nothing was written");
         assertEquals(Reason.DISK_FULL, refusal(CompletableFuture.completedFuture(Attempt.failed(full))));
         assertTrue(
-                LeaderService.encode(CompletableFuture.completedFuture(Attempt.retry(Cause.NOT_LEADER)))
+                LeaderService.encode(CompletableFuture.completedFuture(Attempt.retry()))
                         .join()
                         .isEmpty(),
                 "it does not lead");

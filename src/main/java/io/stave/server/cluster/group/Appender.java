@@ -8,7 +8,6 @@ import io.stave.server.replica.Due;
 import io.stave.server.replica.Replica;
 import io.stave.server.replica.codec.TransactionForm;
 import io.stave.server.service.Attempt;
-import io.stave.server.service.Attempt.Cause;
 import io.stave.server.service.ServiceException;
 import io.stave.server.service.Times;
 import io.stave.server.service.Transaction;
@@ -41,7 +40,7 @@ final class Appender {
      */
     CompletableFuture<Attempt<Outcome>> append(byte[] encoded, Transaction transaction) {
         if (TransactionForm.hasExpired(encoded, context.node().clock().millis())) {
-            return CompletableFuture.completedFuture(Attempt.retry(Cause.EXPIRED));
+            return CompletableFuture.completedFuture(Attempt.retry());
         }
         context.space().appending(encoded.length);
         // Full disks would stop the log, and with it the cluster.
@@ -51,11 +50,11 @@ final class Appender {
             return CompletableFuture.completedFuture(Attempt.failed(refusal));
         }
         if (context.keepUpWithTimeOfDay(replica) && !context.node().clock().isKnown()) {
-            return CompletableFuture.completedFuture(Attempt.retry(Cause.CLOCK_UNKNOWN));
+            return CompletableFuture.completedFuture(Attempt.retry());
         }
         Stamp stamp = context.clock().begin();
         if (stamp == null) {
-            return CompletableFuture.completedFuture(Attempt.retry(Cause.NOT_LEADER));
+            return CompletableFuture.completedFuture(Attempt.retry());
         }
         Times times = replica.state().times(stamp.after(0));
         Transaction timed = transaction.at(times);

@@ -15,7 +15,6 @@ import io.stave.server.cluster.wire.Network;
 import io.stave.server.replica.Log;
 import io.stave.server.replica.Replica;
 import io.stave.server.service.Attempt;
-import io.stave.server.service.Attempt.Cause;
 import io.stave.server.service.ServiceException;
 import io.stave.server.service.ServiceException.Reason;
 import io.stave.server.service.Transaction;
@@ -402,7 +401,7 @@ public final class Member implements AutoCloseable {
     public CompletableFuture<Attempt<Outcome>> append(byte[] encoded, Transaction transaction) {
         return leads() && epoch.hasNewVersions()
                 ? appender.append(encoded, transaction)
-                : CompletableFuture.completedFuture(Attempt.retry(Cause.NOT_LEADER));
+                : CompletableFuture.completedFuture(Attempt.retry());
     }
 
     /** Completes when the replica has all that was acknowledged before this call, wherever. */

@@ -5,7 +5,6 @@ import com.alipay.sofa.jraft.Status;
 import com.alipay.sofa.jraft.error.RaftError;
 import io.stave.server.cluster.wire.TransferPace;
 import io.stave.server.service.Attempt;
-import io.stave.server.service.Attempt.Cause;
 import io.stave.server.service.ServiceException;
 import io.stave.server.service.ServiceException.Reason;
 import io.stave.server.service.Transaction.Outcome;
@@ -37,7 +36,7 @@ public final class Proposal implements Closure {
     @Override
     public void run(Status status) {
         if (JRaftInternals.isNotTaken(status)) {
-            result.complete(Attempt.retry(Cause.NOT_LEADER));
+            result.complete(Attempt.retry());
         } else if (status.getRaftError() == RaftError.EBUSY) {
             result.complete(Attempt.failed(busy()));
         } else {

@@ -5,7 +5,6 @@ import com.google.protobuf.ByteString;
 import io.stave.server.cluster.group.GroupContext;
 import io.stave.server.cluster.group.Proposal;
 import io.stave.server.service.Attempt;
-import io.stave.server.service.Attempt.Cause;
 import io.stave.server.service.Key;
 import io.stave.server.service.Procedure.Call;
 import io.stave.server.service.ServiceException;
@@ -87,7 +86,7 @@ final class Calls {
                 return Attempt.done(answers);
             }
             ServiceException error = RemoteShard.refusal(failure);
-            return PASSING.contains(error.reason()) ? Attempt.retry(Cause.IDEMPOTENT) : Attempt.failed(error);
+            return PASSING.contains(error.reason()) ? Attempt.retry() : Attempt.failed(error);
         });
     }
 
@@ -108,7 +107,7 @@ final class Calls {
     private CompletableFuture<Attempt<List<byte[]>>> attempt(byte[] request, boolean mayBeRepeated) {
         PeerId leader = leads.get();
         if (leader == null) {
-            return CompletableFuture.completedFuture(Attempt.retry(Cause.NO_LEADER));
+            return CompletableFuture.completedFuture(Attempt.retry());
         }
         // A delayed reply to a write is an error: a lock that it grants may already have expired.
         return client.ask(
@@ -122,7 +121,7 @@ final class Calls {
                         return RemoteShard.decode(leader.getEndpoint(), reply, Calls::decodeAnswers);
                     }
                     return mayBeRepeated
-                            ? Attempt.retry(Cause.IDEMPOTENT)
+                            ? Attempt.retry()
                             : Attempt.failed(Proposal.unknown(String.valueOf(
                                     ServiceException.cause(failure).getMessage())));
                 });

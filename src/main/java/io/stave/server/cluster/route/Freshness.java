@@ -7,7 +7,6 @@ import io.stave.server.cluster.group.NodeContext;
 import io.stave.server.cluster.machine.Machine;
 import io.stave.server.replica.Replica;
 import io.stave.server.service.Attempt;
-import io.stave.server.service.Attempt.Cause;
 import io.stave.server.service.ServiceException;
 import io.stave.server.service.ServiceException.Reason;
 import java.util.HashMap;
@@ -67,7 +66,7 @@ public final class Freshness {
         long asked = machine.nanos();
         return here.upToDate().handle((replica, failure) -> {
             if (failure != null) {
-                return Attempt.retry(Cause.NOT_UP_TO_DATE);
+                return Attempt.retry();
             }
             last = new Current(here, asked);
             return Attempt.done(replica);
@@ -175,8 +174,7 @@ public final class Freshness {
         for (PeerId peer : here.members()) {
             Supplier<CompletableFuture<Attempt<PeerId>>> question = peer.equals(here.self())
                     ? () -> catchUp().thenApply(result -> result.map(replica -> peer))
-                    : () -> client.isUpToDate(peer)
-                            .thenApply(is -> is ? Attempt.done(peer) : Attempt.retry(Cause.NOT_UP_TO_DATE));
+                    : () -> client.isUpToDate(peer).thenApply(is -> is ? Attempt.done(peer) : Attempt.retry());
             members.put(
                     peer,
                     Retry.until(deadline, question, () -> new ServiceException(Reason.OUTCOME_UNKNOWN, "not in time"))

@@ -14,7 +14,6 @@ import io.stave.server.cluster.machine.Machine;
 import io.stave.server.replica.codec.OutcomeCodec;
 import io.stave.server.replica.codec.TransactionForm;
 import io.stave.server.service.Attempt;
-import io.stave.server.service.Attempt.Cause;
 import io.stave.server.service.ServiceException;
 import io.stave.server.service.ServiceException.Reason;
 import io.stave.server.service.Times;
@@ -189,7 +188,7 @@ public final class LeaderClient {
     private CompletableFuture<Attempt<Outcome>> sendToLeader(byte[] entry, Transaction transaction, long millis) {
         PeerId leader = leads.get();
         if (leader == null) {
-            return CompletableFuture.completedFuture(Attempt.retry(Cause.NO_LEADER));
+            return CompletableFuture.completedFuture(Attempt.retry());
         }
         CompletableFuture<Attempt<Outcome>> result;
         try {
@@ -229,7 +228,7 @@ public final class LeaderClient {
     /** Decodes a reply of {@link LeaderService}. */
     private static Attempt<Outcome> decode(ByteString reply) {
         if (reply.isEmpty()) {
-            return Attempt.retry(Cause.PEER_UNAVAILABLE);
+            return Attempt.retry();
         }
         try (DataInputStream in = new DataInputStream(reply.newInput())) {
             return OutcomeCodec.decode(in);
@@ -329,7 +328,7 @@ public final class LeaderClient {
                         }
                         if (result.failedWith(Reason.OUTCOME_UNKNOWN)) {
                             inFlightUntil = until;
-                            return Attempt.retry(Cause.IDEMPOTENT);
+                            return Attempt.retry();
                         }
                         return result;
                     });

@@ -8,7 +8,6 @@ import io.stave.server.replica.codec.OutcomeCodec;
 import io.stave.server.replica.codec.TransactionForm;
 import io.stave.server.replica.procedures.Turns;
 import io.stave.server.service.Attempt;
-import io.stave.server.service.Attempt.Cause;
 import io.stave.server.service.ServiceException;
 import io.stave.server.service.ServiceException.Reason;
 import io.stave.server.service.Transaction;
@@ -72,9 +71,8 @@ public final class LeaderService {
             return CompletableFuture.completedFuture(Attempt.failed(refusal));
         }
         taken.incrementAndGet();
-        CompletableFuture<Attempt<Outcome>> result = resigned
-                ? CompletableFuture.completedFuture(Attempt.retry(Cause.NOT_LEADER))
-                : here.append(entry, transaction);
+        CompletableFuture<Attempt<Outcome>> result =
+                resigned ? CompletableFuture.completedFuture(Attempt.retry()) : here.append(entry, transaction);
         return result.whenComplete((known, failure) -> taken.decrementAndGet());
     }
 

@@ -14,7 +14,6 @@ import io.stave.server.replica.Replica;
 import io.stave.server.replica.procedures.Procedures;
 import io.stave.server.replica.procedures.Turns;
 import io.stave.server.service.Attempt;
-import io.stave.server.service.Attempt.Cause;
 import io.stave.server.service.Command;
 import io.stave.server.service.HandOff;
 import io.stave.server.service.Key;
@@ -276,7 +275,7 @@ public final class LocalShard implements Shard, KeyWatch.Watched, AutoCloseable 
                                 .thenApply(Attempt::done);
                     }
                     return known == null || deadline.isOver()
-                            ? CompletableFuture.completedFuture(Attempt.retry(Cause.NO_LEADER))
+                            ? CompletableFuture.completedFuture(Attempt.retry())
                             : calls.call(wanted, deadline).thenApply(Attempt::done);
                 },
                 calls::unanswered);

@@ -12,7 +12,6 @@ import io.stave.server.cluster.members.Members;
 import io.stave.server.replica.codec.OutcomeCodec;
 import io.stave.server.replica.codec.TransactionForm;
 import io.stave.server.service.Attempt;
-import io.stave.server.service.Attempt.Cause;
 import io.stave.server.service.Command;
 import io.stave.server.service.Key;
 import io.stave.server.service.KeyValueService.Consistency;
@@ -199,13 +198,12 @@ public final class RemoteShard implements Shard {
                     List<Endpoint> known = inOrder(consistency);
                     if (known.isEmpty()) {
                         // The only replica is on this node, and is still being opened or created.
-                        return CompletableFuture.completedFuture(Attempt.retry(Cause.PEER_UNAVAILABLE));
+                        return CompletableFuture.completedFuture(Attempt.retry());
                     }
                     Endpoint node = known.get(tries.getAndIncrement() % known.size());
                     return client.ask(node, what, request, millis)
-                            .handle((reply, failure) -> failure != null
-                                    ? Attempt.retry(Cause.PEER_UNAVAILABLE)
-                                    : decode(node, reply, decoder));
+                            .handle((reply, failure) ->
+                                    failure != null ? Attempt.retry() : decode(node, reply, decoder));
                 },
                 () -> new ServiceException(
                         Reason.UNAVAILABLE, "no node with " + GroupContext.title(client.group()) + " answers"));
@@ -225,7 +223,7 @@ public final class RemoteShard implements Shard {
     /** Decodes a reply of {@link ShardService}. It is retryable if the peer is unavailable: another one may not be. */
     static <T> Attempt<T> decode(Endpoint node, ByteString reply, Decoder<T> decoder) {
         if (reply.isEmpty()) {
-            return Attempt.retry(Cause.PEER_UNAVAILABLE);
+            return Attempt.retry();
         }
         try (DataInputStream in = new DataInputStream(reply.newInput())) {
             if (in.readByte() == ShardService.ANSWERED) {
@@ -234,7 +232,7 @@ public final class RemoteShard implements Shard {
             Outcome refused = OutcomeCodec.decode(in).get();
             throw new IOException("a refusal without a reason: " + refused);
         } catch (ServiceException e) {
-            return e.reason() == Reason.UNAVAILABLE ? Attempt.retry(Cause.PEER_UNAVAILABLE) : Attempt.failed(e);
+            return e.reason() == Reason.UNAVAILABLE ? Attempt.retry() : Attempt.failed(e);
         } catch (IOException e) {
             return Attempt.failed(new ServiceException(
                     Reason.UNAVAILABLE, node + " gives an answer that this release cannot read", e));

@@ -7,7 +7,6 @@ import static java.util.stream.Collectors.toList;
 import io.stave.server.cluster.group.GroupContext;
 import io.stave.server.cluster.route.ShardMap.Part;
 import io.stave.server.service.Attempt;
-import io.stave.server.service.Attempt.Cause;
 import io.stave.server.service.Command;
 import io.stave.server.service.Key;
 import io.stave.server.service.KeyValueService.Consistency;
@@ -163,7 +162,7 @@ public final class Router {
                     }
                     return tried.thenApply(Attempt::<T>done)
                             .exceptionallyCompose(failure -> isMoved(failure)
-                                    ? CompletableFuture.completedFuture(Attempt.retry(Cause.MOVED))
+                                    ? CompletableFuture.completedFuture(Attempt.retry())
                                     : CompletableFuture.failedFuture(failure));
                 },
                 () -> new ServiceException(

@@ -12,7 +12,6 @@ import io.stave.server.replica.feed.KeyChange;
 import io.stave.server.replica.feed.Position;
 import io.stave.server.replica.feed.Watchers;
 import io.stave.server.service.Attempt;
-import io.stave.server.service.Attempt.Cause;
 import io.stave.server.service.ChangedKeys;
 import io.stave.server.service.KeyValueService.Consistency;
 import io.stave.server.service.ServiceException;
@@ -212,7 +211,7 @@ public final class ShardFeed implements Watchers.Source {
                             .handle((done, failure) -> {
                                 if (failure != null
                                         && RemoteShard.refusal(failure).reason() == Reason.MOVED) {
-                                    return Attempt.retry(Cause.MOVED);
+                                    return Attempt.retry();
                                 }
                                 Map<Part, T> found = new LinkedHashMap<>();
                                 answers.forEach((part, answer) -> found.put(part, answer.join()));

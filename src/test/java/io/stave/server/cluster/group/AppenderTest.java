@@ -5,7 +5,6 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.stave.server.replica.codec.TransactionForm;
 import io.stave.server.service.Attempt;
-import io.stave.server.service.Attempt.Cause;
 import io.stave.server.service.Command;
 import io.stave.server.service.Command.Put;
 import io.stave.server.service.Condition;
@@ -47,6 +46,6 @@ class AppenderTest extends TestLeader {
         TransactionForm.expire(entry, 1);
         CompletableFuture<Attempt<Outcome>> answer = appender.append(entry, LOCK);
         assertEquals(0, log.size());
-        assertEquals(Attempt.retry(Cause.EXPIRED), answer.join());
+        assertEquals(Attempt.retry(), answer.join());
     }
 }

@@ -30,7 +30,6 @@ import io.stave.server.cluster.wire.Listener;
 import io.stave.server.cluster.wire.Network;
 import io.stave.server.cluster.wire.TransferPace;
 import io.stave.server.service.Attempt;
-import io.stave.server.service.Attempt.Cause;
 import java.io.InputStream;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
@@ -88,7 +87,7 @@ class JRaftInternalsTest {
         Proposal proposal = new Proposal(new TransferPace(System::nanoTime));
         node.apply(new Task(ByteBuffer.allocate(1), proposal));
         assertEquals(
-                Attempt.retry(Cause.NOT_LEADER),
+                Attempt.retry(),
                 proposal.result().orTimeout(1, TimeUnit.MINUTES).join());
     }
 

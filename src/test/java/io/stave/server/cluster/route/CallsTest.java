@@ -10,7 +10,6 @@ import io.stave.server.cluster.group.Forms;
 import io.stave.server.cluster.group.Proposal;
 import io.stave.server.cluster.machine.Machine;
 import io.stave.server.service.Attempt;
-import io.stave.server.service.Attempt.Cause;
 import io.stave.server.service.Command;
 import io.stave.server.service.Command.Add;
 import io.stave.server.service.Command.Get;
@@ -144,7 +143,7 @@ class CallsTest extends TestNodes {
         CompletableFuture<Object> answer = Retry.until(
                 Deadline.ofRequest(frozen),
                 () -> CompletableFuture.completedFuture(
-                        tries.getAndIncrement() == 0 ? Attempt.retry(Cause.NO_LEADER) : Attempt.done("sent")),
+                        tries.getAndIncrement() == 0 ? Attempt.retry() : Attempt.done("sent")),
                 () -> Proposal.unknown("too late"));
         assertThrows(CompletionException.class, answer::join);
         assertEquals(1, tries.get());
