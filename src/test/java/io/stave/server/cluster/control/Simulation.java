@@ -5,6 +5,7 @@ import com.alipay.sofa.jraft.entity.PeerId;
 import com.alipay.sofa.jraft.util.Endpoint;
 import io.stave.server.cluster.control.SimulatedEntry.Members;
 import io.stave.server.cluster.group.GroupContext;
+import io.stave.server.cluster.simulation.EventQueue;
 import io.stave.server.service.Offspring;
 import io.stave.server.service.Slots;
 import io.stave.server.service.Value;
@@ -15,7 +16,6 @@ import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.PriorityQueue;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.function.Consumer;
@@ -56,13 +56,6 @@ final class Simulation {
         }
     }
 
-    private record Task(long time, long order, Runnable work) implements Comparable<Task> {
-        @Override
-        public int compareTo(Task other) {
-            return time != other.time ? Long.compare(time, other.time) : Long.compare(order, other.order);
-        }
-    }
-
     final long seed;
     final SimulationChecks checks = new SimulationChecks(this);
     final ChangesToTwo changesToTwo = new ChangesToTwo();
@@ -73,11 +66,9 @@ final class Simulation {
     /** The kinds of steps that were done. */
     final Set<Class<?>> steps = new HashSet<>();
 
-    private final PriorityQueue<Task> tasks = new PriorityQueue<>();
+    private final EventQueue events = new EventQueue();
     private final Map<String, SimulatedEntry> founded = new HashMap<>();
     private final @Nullable List<String> story;
-    private long now;
-    private long order;
     private int names = 100;
     private long trace;
 
@@ -102,12 +93,12 @@ final class Simulation {
     }
 
     long now() {
-        return now;
+        return events.now();
     }
 
     /** A number below a bound, for a purpose of somebody. */
     int random(int bound, int purpose, long who) {
-        long mixed = seed * 0x9E3779B97F4A7C15L + now;
+        long mixed = seed * 0x9E3779B97F4A7C15L + now();
         mixed = (mixed ^ mixed >>> 30) * 0xBF58476D1CE4E5B9L + purpose;
         mixed = (mixed ^ mixed >>> 27) * 0x94D049BB133111EBL + who;
         mixed = (mixed ^ mixed >>> 31) * 0x9E3779B97F4A7C15L;
@@ -115,17 +106,12 @@ final class Simulation {
     }
 
     void after(long millis, Runnable work) {
-        tasks.add(new Task(now + millis, order++, work));
+        events.after(millis, work);
     }
 
     /** Has time pass until something is so, or a moment has come. */
     void run(long until) {
-        while (!tasks.isEmpty() && tasks.peek().time <= until) {
-            Task next = tasks.remove();
-            now = next.time;
-            next.work.run();
-        }
-        now = until;
+        events.runUntil(until);
     }
 
     /** For how many milliseconds a message is on its way; negative if it is lost. */
@@ -136,7 +122,7 @@ final class Simulation {
             return usual;
         }
         int luck = random(100, 20 + purpose, who);
-        return now < slowUntil
+        return now() < slowUntil
                 ? luck < 20 ? -1 : usual + random(4_000, 30 + purpose, who)
                 : luck < 2 ? -1 : luck < 5 ? usual + random(6_000, 30 + purpose, who) : usual;
     }
@@ -210,8 +196,8 @@ final class Simulation {
     }
 
     void begun(SimulatedNode node, Step step) {
-        lastStep = now;
-        trace = trace * 31 + now * 17 + step.getClass().getSimpleName().hashCode() + node.number;
+        lastStep = now();
+        trace = trace * 31 + now() * 17 + step.getClass().getSimpleName().hashCode() + node.number;
         tell(node, describe(step));
         watcher.accept(node);
     }
@@ -257,7 +243,7 @@ final class Simulation {
 
     void tell(Object who, Object what) {
         if (story != null) {
-            String text = String.format("%7.2f s  %s: %s", now / 1_000.0, who, what);
+            String text = String.format("%7.2f s  %s: %s", now() / 1_000.0, who, what);
             story.add(text.replaceAll("10\\.0\\.0\\.(\\d+):7380", "$1"));
         }
     }

@@ -5,6 +5,7 @@ import io.stave.server.cluster.control.Simulation.Violation;
 import io.stave.server.cluster.group.Forms;
 import io.stave.server.cluster.group.GroupContext;
 import io.stave.server.cluster.node.NodeFile.State;
+import io.stave.server.cluster.simulation.Shrinker;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.Comparator;
@@ -120,20 +121,8 @@ record SimulationSchedule(long seed, List<Event> events) {
 
     /** The same with nothing that its failure does not need. */
     SimulationSchedule shortened() {
-        SimulationSchedule shortest = this;
-        for (int length = Math.max(1, events.size() / 2); length > 0; length /= 2) {
-            for (int from = 0; from < shortest.events.size(); ) {
-                List<Event> left = new ArrayList<>(shortest.events);
-                left.subList(from, Math.min(left.size(), from + length)).clear();
-                SimulationSchedule shorter = new SimulationSchedule(seed, left);
-                if (shorter.failure() != null) {
-                    shortest = shorter;
-                } else {
-                    from += length;
-                }
-            }
-        }
-        return shortest;
+        return new SimulationSchedule(
+                seed, Shrinker.shrink(events, fewer -> new SimulationSchedule(seed, fewer).failure() != null));
     }
 
     /** One run. */

@@ -1,7 +1,6 @@
 package io.stave.server.cluster.simulation;
 
 import io.stave.server.cluster.simulation.Schedule.Step;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 import java.util.Random;
@@ -205,18 +204,6 @@ final class Simulation {
 
     /** Leaves out what a failure does not need. */
     static Schedule shorten(Schedule failing, Throwable failure) {
-        Schedule least = failing;
-        for (int length = least.steps().size() / 2; length > 0; length /= 2) {
-            for (int from = 0; from < least.steps().size(); ) {
-                List<Step> fewer = new ArrayList<>(least.steps());
-                fewer.subList(from, Math.min(fewer.size(), from + length)).clear();
-                if (isAlike(failure, run(least.with(fewer)))) {
-                    least = least.with(fewer);
-                } else {
-                    from += length;
-                }
-            }
-        }
-        return least;
+        return failing.with(Shrinker.shrink(failing.steps(), fewer -> isAlike(failure, run(failing.with(fewer)))));
     }
 }
