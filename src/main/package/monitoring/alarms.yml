@@ -1,4 +1,4 @@
-# Alarms for Prometheus, as 'rule_files' of prometheus.yml. Each says what to do; docs/OPERATIONS.md says more.
+# Prometheus alert rules, loaded through 'rule_files' in prometheus.yml. See docs/OPERATIONS.md for details.
 groups:
   - name: stave
     rules:
@@ -7,13 +7,13 @@ groups:
         for: 1m
         labels: {severity: critical}
         annotations:
-          summary: "{{ $labels.instance }} gives no figures: start it, or look whether the token of Prometheus is good."
+          summary: "{{ $labels.instance }} cannot be scraped: start it, or check Prometheus's token."
       - alert: StaveNotReady
         expr: stave_ready == 0
         for: 1m
         labels: {severity: critical}
         annotations:
-          summary: "{{ $labels.instance }} takes no writes: /readyz and the log say why."
+          summary: "{{ $labels.instance }} is not accepting writes: see /readyz and the log."
       - alert: StaveDiskLow
         expr: stave_disk_spare_bytes < 0.1 * (stave_disk_spare_bytes + stave_space_disk_bytes)
         for: 5m
@@ -24,47 +24,47 @@ groups:
         expr: stave_damaged_segments > 0
         labels: {severity: critical}
         annotations:
-          summary: "{{ $labels.instance }} has damaged files: check the disk, and call 'stave verify'."
+          summary: "{{ $labels.instance }} has damaged files: check the disk and run 'stave verify'."
       - alert: StaveCrashed
         expr: stave_recovery_cuts_segments > 0 and stave_uptime_seconds < 900
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.instance }} was started after a crash. Nothing that was acknowledged is lost."
+          summary: "{{ $labels.instance }} restarted after a crash. No acknowledged write was lost."
       - alert: StaveGarbage
         expr: stave_space_amplification > 2.5 and stave_space_disk_bytes > 1e9
         for: 1h
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.instance }} takes {{ $value | humanize }} times the space of its data: merges do not keep up."
+          summary: "{{ $labels.instance }} has a space amplification of {{ $value | humanize }}: merges are falling behind."
       - alert: StaveSnapshotOld
         expr: stave_snapshots_oldest_seconds > 21600
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.instance }} keeps replaced files for a snapshot that was opened hours ago."
+          summary: "{{ $labels.instance }} has had a snapshot open for hours, which pins replaced files."
       - alert: StaveWritersWait
         expr: rate(stave_backpressure_delayed_seconds_total[15m]) > 0.1
         for: 15m
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.instance }} slows writers down, because they are faster than merges."
+          summary: "{{ $labels.instance }} is throttling writes because they outpace merges."
       - alert: StaveDiskSlow
         expr: rate(stave_force_seconds_sum[15m]) / rate(stave_force_seconds_count[15m]) > 0.1
         for: 15m
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.instance }} needs {{ $value | humanizeDuration }} to force a write to its disk."
+          summary: "{{ $labels.instance }} has a mean fsync latency of {{ $value | humanizeDuration }}."
       - alert: StaveCertificateExpires
         expr: stave_server_certificate_seconds < 7 * 86400
         labels: {severity: warning}
         annotations:
-          summary: "The certificate of {{ $labels.instance }} is good for {{ $value | humanizeDuration }} more."
+          summary: "The certificate of {{ $labels.instance }} expires in {{ $value | humanizeDuration }}."
       - alert: StaveBackupLate
         # Twice the default of --backup-every. Only NaN differs from itself: the target has never responded.
         expr: stave_backup_age_seconds > 2 * 3600 or stave_backup_age_seconds != stave_backup_age_seconds
         for: 10m
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.instance }} has no recent backup (age: {{ $value | humanizeDuration }}): the log says why."
+          summary: "{{ $labels.instance }} has no recent backup (age: {{ $value | humanizeDuration }}): see the log."
 
   - name: stave-cluster
     rules:
@@ -73,50 +73,50 @@ groups:
         for: 1m
         labels: {severity: critical}
         annotations:
-          summary: "No node leads the cluster, so there are no writes: a majority has to be up and connected."
+          summary: "The cluster has no leader and cannot accept writes: a majority must be up and connected."
       - alert: StaveShardWithoutLeader
         expr: stave_cluster_unled_shards > 0
         for: 1m
         labels: {severity: critical}
         annotations:
-          summary: "Nobody leads {{ $value }} shards, as {{ $labels.instance }} sees it: 'stave cluster status' names them."
+          summary: "{{ $labels.instance }} reports {{ $value }} leaderless shards: see 'stave cluster status'."
       - alert: StaveShardUnderReplicated
         expr: stave_cluster_underreplicated_shards > 0
         for: 10m
         labels: {severity: warning}
         annotations:
-          summary: "{{ $value }} shards lack a working replica, as {{ $labels.instance }} sees it: 'stave cluster status' names them."
+          summary: "{{ $labels.instance }} reports {{ $value }} under-replicated shards: see 'stave cluster status'."
       - alert: StaveNodeStopped
         expr: stave_cluster_takes_part == 0
         for: 1m
         labels: {severity: critical}
         annotations:
-          summary: "{{ $labels.instance }} takes no part in the cluster: /readyz and the log say why."
+          summary: "{{ $labels.instance }} is not participating in the cluster: see /readyz and the log."
       - alert: StaveDataDiffers
         expr: stave_cluster_different_members > 0
         labels: {severity: critical}
         annotations:
-          summary: "The data of a node is not that of the others: 'stave cluster status' names it. Replace it."
+          summary: "A node's data has diverged from its peers': find it with 'stave cluster status' and replace it."
       - alert: StaveNodeMissing
         expr: stave_cluster_answering_members < stave_cluster_members
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: "{{ $value }} nodes answer {{ $labels.instance }}, and not all: start the others, or replace them."
+          summary: "{{ $labels.instance }} reaches only {{ $value }} nodes: start or replace the missing ones."
       - alert: StaveRegionBehind
         expr: stave_cluster_behind_time_seconds > 10 and stave_cluster_votes == 0
         for: 1m
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.instance }} is {{ $value | humanizeDuration }} behind: so much is lost if the primary region is."
+          summary: "{{ $labels.instance }} is {{ $value | humanizeDuration }} behind: those writes are lost if the primary region fails."
       - alert: StaveWritesTooLate
         expr: stave_cluster_refused_handoffs > 0
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.instance }} keeps {{ $value }} writes that came too late: see 'stave cluster handoffs'."
+          summary: "{{ $labels.instance }} holds {{ $value }} writes that arrived too late: see 'stave cluster handoffs'."
       - alert: StaveNotCompared
         expr: time() - stave_cluster_compared_seconds > 86400
         for: 1h
         labels: {severity: warning}
         annotations:
-          summary: "The data of the nodes was not found equal for a day: see 'stave cluster status'."
+          summary: "The replicas have not been verified equal for a day: see 'stave cluster status'."
