@@ -3,20 +3,27 @@ package io.stave.mutation;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.List;
+import java.util.regex.MatchResult;
+import java.util.regex.Pattern;
 
 /**
- * A line or two of the code that uphold something, and what is to stand there instead.
+ * A small change to the source that violates an invariant.
  *
- * @param name what the mutant does wrong, in words
- * @param upholds the invariants that the lines uphold, as in DURABILITY.md
- * @param edits each in another file; more than one where the code has a second guard
- * @param tests simple names of the test classes of which at least one must convict it
- * @param often whether that is tried in every build
+ * @param name the bug that the change introduces
+ * @param upholds the invariants that the original lines uphold, as in DURABILITY.md
+ * @param edits one per file; more than one if the code has a second guard
+ * @param tests simple names of the test classes, at least one of which must fail
+ * @param often whether {@link MutationSampleTest} tries it
  */
 record Mutant(String name, String upholds, List<Edit> edits, List<String> tests, boolean often) {
 
     private static final Path SOURCES = Path.of("src", "main", "java");
+
+    /** A comment, a string or character literal, a word, or any other character. */
+    private static final Pattern TOKEN =
+            Pattern.compile("//.*|(?s:/\\*.*?\\*/)|\"(?:\\\\.|[^\"\\\\\n])*+\"|'(?:\\\\.|[^'\\\\\n])++'|\\w+|\\S");
 
     Mutant {
         edits = List.copyOf(edits);
@@ -24,27 +31,64 @@ record Mutant(String name, String upholds, List<Edit> edits, List<String> tests,
     }
 
     /**
-     * The change of one place.
+     * Replaces one passage of a file. If the passage does not occur verbatim, whitespace and comments are ignored, so
+     * that reformatting does not invalidate the lists.
      *
      * @param source the file below {@code src/main/java}
-     * @param original the lines, which occur once in the file
-     * @param replacement what stands there instead; may be empty
+     * @param original the passage, which must occur exactly once
+     * @param replacement may be empty
      */
     record Edit(String source, String original, String replacement) {
 
-        /** How often the original occurs: it must be once. */
+        private record Span(int start, int end) {}
+
         int occurrences() throws IOException {
-            String text = text();
-            int count = 0;
-            for (int at = text.indexOf(original); at >= 0; at = text.indexOf(original, at + 1)) {
-                count++;
-            }
-            return count;
+            return find(text()).size();
         }
 
-        /** The source with the change made. */
+        /** Returns the source with the edit applied. */
         String mutated() throws IOException {
-            return text().replace(original, replacement);
+            return applyTo(text());
+        }
+
+        String applyTo(String text) {
+            List<Span> spans = find(text);
+            if (spans.size() != 1) {
+                throw new IllegalStateException(spans.size() + " occurrences in " + source + " of\n" + original);
+            }
+            return text.substring(0, spans.get(0).start())
+                    + replacement
+                    + text.substring(spans.get(0).end());
+        }
+
+        private List<Span> find(String text) {
+            List<Span> spans = new ArrayList<>();
+            for (int at = text.indexOf(original); at >= 0; at = text.indexOf(original, at + 1)) {
+                spans.add(new Span(at, at + original.length()));
+            }
+            if (!spans.isEmpty()) {
+                return spans;
+            }
+            List<MatchResult> tokens = tokens(text);
+            List<String> words = tokens.stream().map(MatchResult::group).toList();
+            List<String> wanted =
+                    tokens(original).stream().map(MatchResult::group).toList();
+            for (int at = 0; !wanted.isEmpty() && at + wanted.size() <= words.size(); at++) {
+                if (words.subList(at, at + wanted.size()).equals(wanted)) {
+                    spans.add(new Span(
+                            tokens.get(at).start(),
+                            tokens.get(at + wanted.size() - 1).end()));
+                }
+            }
+            return spans;
+        }
+
+        private static List<MatchResult> tokens(String code) {
+            return TOKEN.matcher(code)
+                    .results()
+                    .filter(token ->
+                            !token.group().startsWith("//") && !token.group().startsWith("/*"))
+                    .toList();
         }
 
         private String text() throws IOException {

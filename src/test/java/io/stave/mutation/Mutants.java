@@ -16,7 +16,7 @@ import java.util.List;
  *   upholds: I1, I2
  *   in: io/stave/engine/write/GroupCommit.java
  *   convicted by: SyncDurabilityTest
- *   tried: in every build
+ *   tried: in CI
  *   replace:
  *               if (group.force()) {
  *   with:
@@ -83,8 +83,7 @@ final class Mutants {
         if (edits.isEmpty()) {
             throw new IllegalStateException("no " + IN + "in " + entry);
         }
-        return new Mutant(
-                entry.get(0), field(entry, "upholds: "), edits, tests(entry), entry.contains("tried: in every build"));
+        return new Mutant(entry.get(0), field(entry, "upholds: "), edits, tests(entry), entry.contains("tried: in CI"));
     }
 
     private static Edit edit(List<String> lines) {

@@ -2,6 +2,7 @@ package io.stave.mutation;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNotEquals;
+import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import java.io.IOException;
@@ -12,10 +13,7 @@ import java.util.Set;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
-/**
- * The lists of mutants and of seeded bugs fit the code, in every build. Whether mutants are convicted,
- * {@link MutationCheck} finds out.
- */
+/** Checks that the lists of mutants and seeded bugs match the source. {@link MutationCheck} runs them. */
 class MutantsTest {
 
     private static final List<Mutant> MUTANTS = Stream.of(Mutants.all(), Mutants.seeded(), Mutants.simulated())
@@ -34,6 +32,13 @@ class MutantsTest {
             }
         }
         assertEquals(List.of(), wrong);
+    }
+
+    @Test
+    void editIgnoresLineBreaksAndCommentsButNotLiterals() {
+        Mutant.Edit edit = new Mutant.Edit("A.java", "sync(file, \"a b\");\n", "skip();");
+        assertEquals("{ skip(); }", edit.applyTo("{ sync( // why\n file, /* what */ \"a b\"); }"));
+        assertThrows(IllegalStateException.class, () -> edit.applyTo("{ sync(file, \"ab\"); }"));
     }
 
     @Test

@@ -1,6 +1,6 @@
 package io.stave.mutation;
 
-/** Tries a few mutants in every build, whose tests are quick. */
+/** Tries a few mutants whose tests are quick. Runs with {@code -Dlong}. */
 class MutationSampleTest extends MutationCheck {
 
     @Override

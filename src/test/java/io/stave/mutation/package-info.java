@@ -1,12 +1,9 @@
 /**
- * The mutation check: takes the lines that uphold the invariants out of the code, one at a time, and shows that the
- * tests notice.
+ * Mutation testing: changes the lines that uphold the invariants, one at a time, and expects a test to fail.
  *
- * <p>{@code Mutants} reads the list, {@code Mutation} compiles one of them, {@code Jury} runs the tests against it in a
- * process of its own, {@code MutationCheck} is the command. The list itself is kept true by {@code MutantsTest}, in
- * every build.
- *
- * <p>{@code SeededBugs} gives tests of whole clusters the classes of bugs that they are to find.
+ * <p>{@code Mutants} reads the lists, {@code Mutation} compiles one mutant, {@code Jury} runs the tests against it in a
+ * child process, and {@code MutationCheck} is the entry point. {@code SeededBugs} supplies bugs for the cluster tests.
+ * With {@code -Dlong}, {@code MutantsTest} checks that the lists match the source.
  */
 @NullMarked
 package io.stave.mutation;
