@@ -7,6 +7,7 @@ import io.stave.server.commands.FollowCommand;
 import io.stave.server.commands.ServeCommand;
 import io.stave.server.commands.TokenCommand;
 import io.stave.server.migrate.RedisImportCommand;
+import java.lang.reflect.Field;
 import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.Properties;
@@ -26,6 +27,7 @@ public final class Main {
      */
     public static void main(String[] arguments) {
         AddressCache.shorten(); // before the first lookup of any name
+        suppressUnsafeWarning();
         if (arguments.length > 0 && arguments[0].equals("serve")) {
             prepareLog(System.getProperties());
         }
@@ -39,6 +41,24 @@ public final class Main {
             commands.put("import", RedisImportCommand.class);
         }
         io.stave.cli.Main.main(arguments, commands);
+    }
+
+    /**
+     * Suppresses the one-time warning of JDK 24 and later that JRaft, Disruptor and Protocol Buffers use
+     * {@code sun.misc.Unsafe}. These libraries cannot be configured to avoid it, and the JDK's own option works only on
+     * the command line, not in a manifest or as a property set at run time. Its modes "debug" and "deny" still apply.
+     */
+    private static void suppressUnsafeWarning() {
+        if (Runtime.version().feature() < 24 || System.getProperty("sun.misc.unsafe.memory.access") != null) {
+            return;
+        }
+        try {
+            Field warned = Class.forName("sun.misc.Unsafe").getDeclaredField("memoryAccessWarned");
+            warned.setAccessible(true);
+            warned.setBoolean(null, true);
+        } catch (ReflectiveOperationException | RuntimeException e) {
+            // This JDK tracks the warning differently, and prints it.
+        }
     }
 
     /** Sets the logging defaults of a server, unless the operator has set them. */

@@ -1,10 +1,20 @@
 package io.stave.server;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.netty.util.internal.MacAddressUtil;
+import java.net.InetAddress;
+import java.net.ServerSocket;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Properties;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.EnabledForJreRange;
+import org.junit.jupiter.api.io.TempDir;
 
 class MainTest {
 
@@ -14,5 +24,32 @@ class MainTest {
         Properties system = new Properties();
         Main.prepareLog(system);
         assertEquals(6, MacAddressUtil.parseMAC(system.getProperty("io.netty.machineId")).length);
+    }
+
+    @Test
+    @EnabledForJreRange(minVersion = 24)
+    void startingAClusterNodePrintsNoUnsafeWarning(@TempDir Path directory) throws Exception {
+        String warning = "sun.misc.Unsafe";
+        assertTrue(createCluster(directory.resolve("a"), "--sun-misc-unsafe-memory-access=warn")
+                .contains(warning));
+        String output = createCluster(directory.resolve("b"));
+        assertFalse(output.contains(warning), output);
+    }
+
+    private static String createCluster(Path data, String... jvmOptions) throws Exception {
+        int port;
+        try (ServerSocket socket = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
+            port = socket.getLocalPort();
+        }
+        List<String> command = new ArrayList<>();
+        command.add(Path.of(System.getProperty("java.home"), "bin", "java").toString());
+        command.addAll(List.of(jvmOptions));
+        command.addAll(List.of("-XX:TieredStopAtLevel=1", "-cp", System.getProperty("java.class.path")));
+        command.addAll(List.of(Main.class.getName(), "cluster", "create", "--data", data.toString()));
+        command.addAll(List.of("--cluster-address", "127.0.0.1:" + port));
+        Process process = new ProcessBuilder(command).redirectErrorStream(true).start();
+        String output = new String(process.getInputStream().readAllBytes(), UTF_8);
+        assertEquals(0, process.waitFor(), output);
+        return output;
     }
 }
