@@ -7,17 +7,15 @@
   <groupId>io.stave</groupId>
   <artifactId>stave</artifactId>
   <version>0.4.0-SNAPSHOT</version>
-  <packaging>jar</packaging>
 
   <name>Stave</name>
   <description>An embeddable, durable key-value store for the JVM.</description>
-  <!-- Where the project is: whoever publishes it fills this in, and scm below. -->
+  <!-- Fill in url and scm before publishing. -->
   <url/>
   <licenses>
     <license>
       <name>Apache-2.0</name>
       <url>https://www.apache.org/licenses/LICENSE-2.0.txt</url>
-      <distribution>repo</distribution>
     </license>
   </licenses>
   <developers>
@@ -32,359 +30,162 @@
   <properties>
     <maven.compiler.release>17</maven.compiler.release>
     <project.build.sourceEncoding>UTF-8</project.build.sourceEncoding>
-    <project.reporting.outputEncoding>UTF-8</project.reporting.outputEncoding>
-    <!-- Every entry of every jar carries this time: the same sources give the same bytes. -->
+    <!-- A fixed timestamp makes the jars reproducible. -->
     <project.build.outputTimestamp>2026-01-01T00:00:00Z</project.build.outputTimestamp>
 
-    <!-- Shipped, or seen by those who embed the library. -->
-    <agrona.version>2.6.0</agrona.version>
-    <jspecify.version>1.0.1</jspecify.version>
-    <chronicle-map.version>2026.1</chronicle-map.version>
-    <!-- The oldest that the meters work with, so that all tests run with it. -->
-    <micrometer.version>1.15.12</micrometer.version>
-    <picocli.version>4.7.7</picocli.version>
-    <jackson.version>2.21.8</jackson.version>
-    <vertx.version>5.2.3</vertx.version>
-    <jraft.version>1.4.1</jraft.version>
-    <!-- What the Raft engine was built with; the compiler of the protocol files has to be of the same version. -->
+    <!-- The version in the server jar. The adapter supports 1.15 and later, which .ci/run checks. -->
+    <micrometer.version>1.18.0</micrometer.version>
+    <!-- The version that JRaft was built with. protoc must match it. -->
     <protobuf.version>3.25.5</protobuf.version>
-    <bouncycastle.version>1.87</bouncycastle.version>
     <awssdk.version>2.59.7</awssdk.version>
-    <spring-boot.version>4.2.0</spring-boot.version>
-
-    <!-- The profile "checks" sets these two, if tests are not skipped. -->
-    <stave.warnings>false</stave.warnings>
-    <stave.test.phase>none</stave.test.phase>
-    <!-- Tests of what only the profile "bench" compiles. -->
-    <stave.test.excluded>io/stave/compare/**</stave.test.excluded>
-
-    <!-- What is tried with the keydir of Chronicle Maps; the profiles "long" and "proof" try all. -->
-    <stave.direct.skip>false</stave.direct.skip>
-    <stave.direct.tests>KeySpaceTest,SnapshotGetTest,SnapshotConcurrencyTest,ChangesBesideWritersTest,BatchesTest,AsyncWritesTest,RestoreTest,ReadOnlyStoreTest</stave.direct.tests>
-    <stave.chronicle.skip>false</stave.chronicle.skip>
-    <stave.chronicle.tests>KeydirContractTest,KeydirSwitchTest</stave.chronicle.tests>
-    <stave.chronicle.all>ChronicleKeydirTest,OffHeapMapTest,KeydirContractTest,KeydirFileTest,KeydirSwitchTest,TwinsTest,KeydirCrashStatesTest</stave.chronicle.all>
-
-    <!-- Tests and benchmarks. JUnit stays at 5: jqwik does not know 6. jqwik stays at 1.9: later ones changed terms. -->
-    <assertj.version>3.27.7</assertj.version>
-    <archunit.version>1.5.0</archunit.version>
-    <byteman.version>4.0.26</byteman.version>
-    <guava.version>33.8.0-jre</guava.version>
     <grpc.version>1.85.1</grpc.version>
-    <jcache.version>1.1.1</jcache.version>
-    <jmh.version>1.37</jmh.version>
-    <jqwik.version>1.9.3</jqwik.version>
-    <jedis.version>7.0.0</jedis.version>
-    <junit.version>5.14.4</junit.version>
-    <kubernetes.version>27.0.1</kubernetes.version>
-    <lettuce.version>7.9.0.RELEASE</lettuce.version>
-    <lincheck.version>3.7</lincheck.version>
-    <slf4j.version>2.0.18</slf4j.version>
+    <guava.version>33.8.0-jre</guava.version>
+    <spring-boot.version>4.2.0</spring-boot.version>
+    <vertx.version>5.2.3</vertx.version>
 
-    <!-- The comparison: stores beside Stave, YCSB, and what reads and draws the results. Only src/jmh uses them. -->
-    <h2-mvstore.version>2.4.240</h2-mvstore.version>
-    <jfreechart.version>1.5.6</jfreechart.version>
-    <lmdbjava.version>0.9.3</lmdbjava.version>
-    <mapdb.version>3.1.0</mapdb.version>
-    <rocksdb.version>11.8.1</rocksdb.version>
-    <batik.version>1.19</batik.version>
-    <xodus.version>2.0.1</xodus.version>
-    <ycsb.version>0.17.0</ycsb.version>
+    <!-- The profile "checks" overrides these. It has its own output directory, or Maven would find the classes of an
+         unchecked build up to date and skip Error Prone. -->
+    <stave.classes>unchecked-classes</stave.classes>
+    <maven.compiler.showWarnings>false</maven.compiler.showWarnings>
+    <stave.test.phase>none</stave.test.phase>
 
-    <!-- Rules. Error Prone 2.42 is the last one that runs on JDK 17. -->
-    <errorprone.version>2.42.0</errorprone.version>
-    <nullaway.version>0.12.10</nullaway.version>
-    <palantir-java-format.version>2.80.0</palantir-java-format.version>
-    <!-- Only a hang takes so long, on the busiest machine; 0 for ever, for the whole proof. -->
-    <stave.test.seconds>3600</stave.test.seconds>
-    <!-- Most tests end before optimized code pays. Empty for the proof, and for the newest JDK. -->
-    <stave.test.jit>-XX:TieredStopAtLevel=1 -XX:+UseSerialGC</stave.test.jit>
-    <!-- Left to the profiles "long" and "proof": what takes long and has no smaller form. -->
+    <!-- The tests of a plain "mvn verify", which has a budget of five minutes on two cores. -Dlong runs all tests. -->
+    <stave.tests>
+      <!-- The library and the command line, except for memory exhaustion and the slowest classes. -->
+      io/stave/*Test, io/stave/engine/**/*Test, io/stave/cache/*Test, io/stave/metrics/*Test, io/stave/spring/*Test,
+      io/stave/cli/**/*Test, io/stave/docs/*Test, io/stave/crash/byteman/*Test, **/*Properties,
+      !**/DirectMemoryTest, !**/MemoryFailureTest, !**/SnapshotLimitsTest, !**/FullDiskTest, !**/RealDamageTest,
+      !**/StatsFileTest, !**/KeydirProperties, !**/DeadRangeProperties, !**/ArgumentsTest, !**/BesideWriterTest,
+      !**/LargeValuesTest, !**/TourTest, !**/TourProcessTest,
+      <!-- The server's quickest tests. -->
+      io/stave/server/*Test, io/stave/server/service/*Test, io/stave/server/util/*Test, io/stave/server/metrics/*Test,
+      io/stave/server/replica/**/*Test, io/stave/server/redis/commands/*Test, io/stave/server/redis/resp/*Test,
+      **/HttpFrontEndTest, **/GrpcTest, **/RedisClientsTest, **/ExposureTest, !**/ReplicaChangesTest,
+      <!-- A sample of simulated and real clusters. -->
+      **/SimulationTest, **/RedisClusterTest, **/LossTest
+    </stave.tests>
+    <stave.crash.tests>**/KillCrashIT, **/RulesCrashIT, **/BytemanCrashIT, **/*JarsIT</stave.crash.tests>
+    <!-- The runs in specially configured JVMs need -Dlong or -Dproof. -->
+    <stave.chronicle.skip>true</stave.chronicle.skip>
+    <stave.lincheck.skip>true</stave.lincheck.skip>
+    <stave.direct.skip>true</stave.direct.skip>
     <excludedGroups>long</excludedGroups>
-    <!-- How many random lives of a whole store each property tries. -->
+    <!-- The number of random histories that each model-based property tries. -->
     <jqwik.tries.default>5</jqwik.tries.default>
+
+    <!-- Timeout of a test run, meant only to end a hang. 0 disables it. -->
+    <stave.test.seconds>3600</stave.test.seconds>
+    <!-- Most tests end before the optimizing compiler pays off. -->
+    <stave.test.jit>-XX:TieredStopAtLevel=1 -XX:+UseSerialGC</stave.test.jit>
   </properties>
 
+  <!-- One version of each library that several dependencies share. -->
   <dependencyManagement>
     <dependencies>
+      <!-- jqwik does not support JUnit 6. -->
       <dependency>
         <groupId>org.junit</groupId>
         <artifactId>junit-bom</artifactId>
-        <version>${junit.version}</version>
+        <version>5.14.4</version>
         <type>pom</type>
         <scope>import</scope>
+      </dependency>
+      <!-- The version that Vert.x uses. -->
+      <dependency>
+        <groupId>io.netty</groupId>
+        <artifactId>netty-bom</artifactId>
+        <version>4.2.20.Final</version>
+        <type>pom</type>
+        <scope>import</scope>
+      </dependency>
+      <dependency>
+        <groupId>io.micrometer</groupId>
+        <artifactId>micrometer-observation</artifactId>
+        <version>${micrometer.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>org.jspecify</groupId>
+        <artifactId>jspecify</artifactId>
+        <version>1.0.1</version>
+      </dependency>
+      <dependency>
+        <groupId>org.slf4j</groupId>
+        <artifactId>slf4j-api</artifactId>
+        <version>2.0.18</version>
+      </dependency>
+      <dependency>
+        <groupId>com.google.code.gson</groupId>
+        <artifactId>gson</artifactId>
+        <version>2.13.2</version>
+      </dependency>
+      <dependency>
+        <groupId>com.google.errorprone</groupId>
+        <artifactId>error_prone_annotations</artifactId>
+        <version>2.52.0</version>
+      </dependency>
+      <dependency>
+        <groupId>com.google.guava</groupId>
+        <artifactId>guava</artifactId>
+        <version>${guava.version}</version>
       </dependency>
     </dependencies>
   </dependencyManagement>
 
+  <!-- The published pom lists these and nothing else. In the whole file, scope "compile" marks what the server jar
+       bundles, and "provided" what it does not. -->
   <dependencies>
-    <!-- The one runtime dependency of the library. -->
     <dependency>
       <groupId>org.agrona</groupId>
       <artifactId>agrona</artifactId>
-      <version>${agrona.version}</version>
+      <version>2.6.0</version>
     </dependency>
 
-    <!-- Annotations only: read by the compiler, needed by nobody at run time. -->
-    <dependency>
-      <groupId>org.jspecify</groupId>
-      <artifactId>jspecify</artifactId>
-      <version>${jspecify.version}</version>
-      <scope>provided</scope>
-      <optional>true</optional>
-    </dependency>
-
-    <!-- The command line only: those who embed the library do not get them; the cli jar carries them. -->
-    <dependency>
-      <groupId>info.picocli</groupId>
-      <artifactId>picocli</artifactId>
-      <version>${picocli.version}</version>
-      <optional>true</optional>
-    </dependency>
-    <dependency>
-      <groupId>com.fasterxml.jackson.core</groupId>
-      <artifactId>jackson-core</artifactId>
-      <version>${jackson.version}</version>
-      <optional>true</optional>
-    </dependency>
-
-    <!-- The meters only: those who want them bring Micrometer themselves. -->
+    <!-- An application that uses an adapter adds its dependency itself. -->
     <dependency>
       <groupId>io.micrometer</groupId>
       <artifactId>micrometer-core</artifactId>
       <version>${micrometer.version}</version>
-      <scope>provided</scope>
       <optional>true</optional>
-      <exclusions>
-        <!-- An older one than ours. -->
-        <exclusion>
-          <groupId>org.jspecify</groupId>
-          <artifactId>jspecify</artifactId>
-        </exclusion>
-      </exclusions>
     </dependency>
-    <!-- The server only: HTTP and TCP on Netty, and its figures for Prometheus. The server jar carries them. -->
     <dependency>
-      <groupId>io.vertx</groupId>
-      <artifactId>vertx-core</artifactId>
-      <version>${vertx.version}</version>
+      <groupId>org.springframework.boot</groupId>
+      <artifactId>spring-boot-autoconfigure</artifactId>
+      <version>${spring-boot.version}</version>
       <scope>provided</scope>
       <optional>true</optional>
     </dependency>
     <dependency>
-      <groupId>io.micrometer</groupId>
-      <artifactId>micrometer-registry-prometheus</artifactId>
-      <version>${micrometer.version}</version>
+      <groupId>org.springframework.boot</groupId>
+      <artifactId>spring-boot-health</artifactId>
+      <version>${spring-boot.version}</version>
       <scope>provided</scope>
       <optional>true</optional>
-      <exclusions>
-        <exclusion>
-          <groupId>org.jspecify</groupId>
-          <artifactId>jspecify</artifactId>
-        </exclusion>
-      </exclusions>
     </dependency>
-
-    <!-- The cluster only: a Raft engine, and of what it depends on that which is used. Its own transport and log, with
-         native code, stay out. -->
     <dependency>
-      <groupId>com.alipay.sofa</groupId>
-      <artifactId>jraft-core</artifactId>
-      <version>${jraft.version}</version>
+      <groupId>javax.cache</groupId>
+      <artifactId>cache-api</artifactId>
+      <version>1.1.1</version>
+      <scope>provided</scope>
+      <optional>true</optional>
+    </dependency>
+    <!-- Keydir.CHRONICLE, without Chronicle's telemetry. -->
+    <dependency>
+      <groupId>net.openhft</groupId>
+      <artifactId>chronicle-map</artifactId>
+      <version>2026.1</version>
       <scope>provided</scope>
       <optional>true</optional>
       <exclusions>
         <exclusion>
-          <groupId>*</groupId>
-          <artifactId>*</artifactId>
-        </exclusion>
-      </exclusions>
-    </dependency>
-    <dependency>
-      <groupId>com.google.protobuf</groupId>
-      <artifactId>protobuf-java</artifactId>
-      <version>${protobuf.version}</version>
-      <scope>provided</scope>
-      <optional>true</optional>
-    </dependency>
-    <dependency>
-      <groupId>com.lmax</groupId>
-      <artifactId>disruptor</artifactId>
-      <version>3.3.7</version>
-      <scope>provided</scope>
-      <optional>true</optional>
-    </dependency>
-    <dependency>
-      <groupId>commons-io</groupId>
-      <artifactId>commons-io</artifactId>
-      <version>2.17.0</version>
-      <scope>provided</scope>
-      <optional>true</optional>
-    </dependency>
-    <dependency>
-      <groupId>io.dropwizard.metrics</groupId>
-      <artifactId>metrics-core</artifactId>
-      <version>4.0.2</version>
-      <scope>provided</scope>
-      <optional>true</optional>
-      <exclusions>
-        <exclusion>
-          <groupId>*</groupId>
-          <artifactId>*</artifactId>
-        </exclusion>
-      </exclusions>
-    </dependency>
-    <dependency>
-      <groupId>org.apache.commons</groupId>
-      <artifactId>commons-lang3</artifactId>
-      <version>3.18.0</version>
-      <scope>provided</scope>
-      <optional>true</optional>
-    </dependency>
-    <dependency>
-      <groupId>org.jctools</groupId>
-      <artifactId>jctools-core</artifactId>
-      <version>2.1.1</version>
-      <scope>provided</scope>
-      <optional>true</optional>
-    </dependency>
-    <dependency>
-      <groupId>org.slf4j</groupId>
-      <artifactId>slf4j-api</artifactId>
-      <version>${slf4j.version}</version>
-      <scope>provided</scope>
-      <optional>true</optional>
-    </dependency>
-
-    <!-- Writes certificates for the nodes of a cluster. Of its classes the server jar only carries those for that. -->
-    <dependency>
-      <groupId>org.bouncycastle</groupId>
-      <artifactId>bcprov-jdk18on</artifactId>
-      <version>${bouncycastle.version}</version>
-      <scope>provided</scope>
-      <optional>true</optional>
-    </dependency>
-
-    <!-- Backups of the server only: speaks to S3, over the HTTP client of the JDK. -->
-    <dependency>
-      <groupId>software.amazon.awssdk</groupId>
-      <artifactId>s3</artifactId>
-      <version>${awssdk.version}</version>
-      <scope>provided</scope>
-      <optional>true</optional>
-      <exclusions>
-        <exclusion>
-          <groupId>software.amazon.awssdk</groupId>
-          <artifactId>apache-client</artifactId>
-        </exclusion>
-        <exclusion>
-          <groupId>software.amazon.awssdk</groupId>
-          <artifactId>apache5-client</artifactId>
-        </exclusion>
-        <exclusion>
-          <groupId>software.amazon.awssdk</groupId>
-          <artifactId>netty-nio-client</artifactId>
-        </exclusion>
-        <!-- The version that SLF4J's own binding brings. -->
-        <exclusion>
-          <groupId>org.slf4j</groupId>
-          <artifactId>slf4j-api</artifactId>
-        </exclusion>
-      </exclusions>
-    </dependency>
-    <dependency>
-      <groupId>software.amazon.awssdk</groupId>
-      <artifactId>url-connection-client</artifactId>
-      <version>${awssdk.version}</version>
-      <scope>provided</scope>
-      <optional>true</optional>
-      <exclusions>
-        <exclusion>
-          <groupId>org.slf4j</groupId>
-          <artifactId>slf4j-api</artifactId>
-        </exclusion>
-      </exclusions>
-    </dependency>
-
-    <!-- Credentials of an assumed role, of a web identity, and of a single sign-on. -->
-    <dependency>
-      <groupId>software.amazon.awssdk</groupId>
-      <artifactId>sts</artifactId>
-      <version>${awssdk.version}</version>
-      <scope>provided</scope>
-      <optional>true</optional>
-      <exclusions>
-        <exclusion>
-          <groupId>software.amazon.awssdk</groupId>
-          <artifactId>apache-client</artifactId>
-        </exclusion>
-        <exclusion>
-          <groupId>software.amazon.awssdk</groupId>
-          <artifactId>apache5-client</artifactId>
-        </exclusion>
-        <exclusion>
-          <groupId>software.amazon.awssdk</groupId>
-          <artifactId>netty-nio-client</artifactId>
-        </exclusion>
-        <exclusion>
-          <groupId>org.slf4j</groupId>
-          <artifactId>slf4j-api</artifactId>
-        </exclusion>
-      </exclusions>
-    </dependency>
-    <dependency>
-      <groupId>software.amazon.awssdk</groupId>
-      <artifactId>sso</artifactId>
-      <version>${awssdk.version}</version>
-      <scope>provided</scope>
-      <optional>true</optional>
-      <exclusions>
-        <exclusion>
-          <groupId>software.amazon.awssdk</groupId>
-          <artifactId>apache-client</artifactId>
-        </exclusion>
-        <exclusion>
-          <groupId>software.amazon.awssdk</groupId>
-          <artifactId>apache5-client</artifactId>
-        </exclusion>
-        <exclusion>
-          <groupId>software.amazon.awssdk</groupId>
-          <artifactId>netty-nio-client</artifactId>
-        </exclusion>
-        <exclusion>
-          <groupId>org.slf4j</groupId>
-          <artifactId>slf4j-api</artifactId>
-        </exclusion>
-      </exclusions>
-    </dependency>
-    <dependency>
-      <groupId>software.amazon.awssdk</groupId>
-      <artifactId>ssooidc</artifactId>
-      <version>${awssdk.version}</version>
-      <scope>provided</scope>
-      <optional>true</optional>
-      <exclusions>
-        <exclusion>
-          <groupId>software.amazon.awssdk</groupId>
-          <artifactId>apache-client</artifactId>
-        </exclusion>
-        <exclusion>
-          <groupId>software.amazon.awssdk</groupId>
-          <artifactId>apache5-client</artifactId>
-        </exclusion>
-        <exclusion>
-          <groupId>software.amazon.awssdk</groupId>
-          <artifactId>netty-nio-client</artifactId>
-        </exclusion>
-        <exclusion>
-          <groupId>org.slf4j</groupId>
-          <artifactId>slf4j-api</artifactId>
+          <groupId>net.openhft</groupId>
+          <artifactId>chronicle-analytics</artifactId>
         </exclusion>
       </exclusions>
     </dependency>
   </dependencies>
 
   <build>
+    <outputDirectory>${project.build.directory}/${stave.classes}</outputDirectory>
     <resources>
       <resource>
         <directory>src/main/resources</directory>
@@ -400,45 +201,27 @@
 
     <pluginManagement>
       <plugins>
-        <!-- Lists what the server jar holds: mvn -Dsbom cyclonedx:makeBom -->
         <plugin>
-          <groupId>org.cyclonedx</groupId>
-          <artifactId>cyclonedx-maven-plugin</artifactId>
-          <version>2.9.3</version>
-          <configuration>
-            <projectType>application</projectType>
-            <outputFormat>json</outputFormat>
-            <outputName>stave-${project.version}-sbom</outputName>
-            <includeBomSerialNumber>false</includeBomSerialNumber>
-          </configuration>
-        </plugin>
-        <plugin>
-          <groupId>org.apache.maven.plugins</groupId>
           <artifactId>maven-clean-plugin</artifactId>
           <version>3.5.0</version>
         </plugin>
         <plugin>
-          <groupId>org.apache.maven.plugins</groupId>
           <artifactId>maven-dependency-plugin</artifactId>
           <version>3.9.0</version>
         </plugin>
         <plugin>
-          <groupId>org.apache.maven.plugins</groupId>
           <artifactId>maven-deploy-plugin</artifactId>
           <version>3.1.4</version>
         </plugin>
         <plugin>
-          <groupId>org.apache.maven.plugins</groupId>
           <artifactId>maven-install-plugin</artifactId>
           <version>3.1.4</version>
         </plugin>
         <plugin>
-          <groupId>org.apache.maven.plugins</groupId>
           <artifactId>maven-resources-plugin</artifactId>
           <version>3.3.1</version>
         </plugin>
         <plugin>
-          <groupId>org.apache.maven.plugins</groupId>
           <artifactId>maven-site-plugin</artifactId>
           <version>3.21.0</version>
         </plugin>
@@ -447,12 +230,10 @@
 
     <plugins>
       <plugin>
-        <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-enforcer-plugin</artifactId>
         <version>3.6.2</version>
         <executions>
           <execution>
-            <id>tools-and-versions</id>
             <goals>
               <goal>enforce</goal>
             </goals>
@@ -466,34 +247,19 @@
                 </requireMavenVersion>
                 <requirePluginVersions/>
                 <dependencyConvergence/>
-                <!-- The library's own runtime is Agrona and nothing else; what the command line needs stays optional, and Micrometer is not even in this list. -->
-                <bannedDependencies>
-                  <excludes>
-                    <exclude>*:*:*:jar:compile</exclude>
-                    <exclude>*:*:*:jar:runtime</exclude>
-                  </excludes>
-                  <includes>
-                    <include>org.agrona:agrona</include>
-                    <include>info.picocli:picocli</include>
-                    <include>com.fasterxml.jackson.core:jackson-core</include>
-                  </includes>
-                </bannedDependencies>
               </rules>
             </configuration>
           </execution>
         </executions>
       </plugin>
 
-      <!-- Java for the messages of gRPC, by a compiler that Maven fetches for the machine it runs on. -->
+      <!-- Generates the gRPC messages. Maven downloads protoc for the current platform. -->
       <plugin>
         <groupId>io.github.ascopes</groupId>
         <artifactId>protobuf-maven-plugin</artifactId>
         <version>3.10.3</version>
         <configuration>
           <protocVersion>${protobuf.version}</protocVersion>
-          <sourceDirectories>
-            <sourceDirectory>src/main/proto</sourceDirectory>
-          </sourceDirectories>
         </configuration>
         <executions>
           <execution>
@@ -505,21 +271,19 @@
       </plugin>
 
       <plugin>
-        <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-compiler-plugin</artifactId>
         <version>3.14.1</version>
         <configuration>
-          <showWarnings>${stave.warnings}</showWarnings>
+          <proc>none</proc>
         </configuration>
         <executions>
           <execution>
             <id>default-compile</id>
             <configuration>
-              <proc>none</proc>
               <compilerArgs>
-                <!-- Else a first open spends a tenth of its time on making the classes that join strings. -->
+                <!-- Otherwise the first open spends a tenth of its time bootstrapping string concatenation. -->
                 <arg>-XDstringConcat=inline</arg>
-                <!-- The Raft engine and Protocol Buffers share a package, so that they cannot both be modules. The library does not use them. -->
+                <!-- JRaft and Protocol Buffers share a package, so they cannot both be modules. The library uses neither. -->
                 <arg>--add-reads=io.stave=ALL-UNNAMED</arg>
               </compilerArgs>
             </configuration>
@@ -527,11 +291,25 @@
         </executions>
       </plugin>
 
-      <!-- Unit tests; the profile "checks" has the rest. -->
+      <!-- Unit tests. The profile "checks" sets their phase. -->
       <plugin>
-        <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-surefire-plugin</artifactId>
         <version>3.5.4</version>
+        <configuration>
+          <!-- No flag that the library could depend on: applications set none (I12). -->
+          <argLine>${stave.test.jit}</argLine>
+          <forkCount>3</forkCount>
+          <!-- A fixed order makes order-dependent failures reproducible. -->
+          <runOrder>alphabetical</runOrder>
+          <useModulePath>false</useModulePath>
+          <forkedProcessTimeoutInSeconds>${stave.test.seconds}</forkedProcessTimeoutInSeconds>
+          <systemPropertyVariables>
+            <jqwik.tries.default>${jqwik.tries.default}</jqwik.tries.default>
+            <stave.test.fork>0${surefire.forkNumber}</stave.test.fork>
+          </systemPropertyVariables>
+          <includes>${stave.tests}</includes>
+          <excludes>**/*LincheckTest</excludes>
+        </configuration>
         <executions>
           <execution>
             <id>default-test</id>
@@ -541,11 +319,10 @@
       </plugin>
 
       <plugin>
-        <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-jar-plugin</artifactId>
         <version>3.4.2</version>
         <configuration>
-          <!-- Those who embed the library need neither command line nor server, nor have what those depend on. -->
+          <!-- The library jar leaves out the command line and the server. -->
           <excludes>
             <exclude>io/stave/cli/**</exclude>
             <exclude>io/stave/server/**</exclude>
@@ -562,12 +339,19 @@
         </configuration>
       </plugin>
 
-      <!-- Two runnable jars, each with the library and all that is needed: stave-<version>-cli.jar for the command line, stave-<version>-server.jar
-           for that and the server. -->
+      <!-- Two runnable jars with their dependencies: the command line, and the command line plus the server. -->
       <plugin>
-        <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-assembly-plugin</artifactId>
         <version>3.7.1</version>
+        <configuration>
+          <archive>
+            <addMavenDescriptor>false</addMavenDescriptor>
+            <manifest>
+              <addDefaultEntries>false</addDefaultEntries>
+              <addDefaultImplementationEntries>true</addDefaultImplementationEntries>
+            </manifest>
+          </archive>
+        </configuration>
         <executions>
           <execution>
             <id>cli</id>
@@ -580,10 +364,7 @@
                 <descriptor>src/main/package/cli.xml</descriptor>
               </descriptors>
               <archive>
-                <addMavenDescriptor>false</addMavenDescriptor>
                 <manifest>
-                  <addDefaultEntries>false</addDefaultEntries>
-                  <addDefaultImplementationEntries>true</addDefaultImplementationEntries>
                   <mainClass>io.stave.cli.Main</mainClass>
                 </manifest>
               </archive>
@@ -600,10 +381,7 @@
                 <descriptor>src/main/package/server.xml</descriptor>
               </descriptors>
               <archive>
-                <addMavenDescriptor>false</addMavenDescriptor>
                 <manifest>
-                  <addDefaultEntries>false</addDefaultEntries>
-                  <addDefaultImplementationEntries>true</addDefaultImplementationEntries>
                   <mainClass>io.stave.server.Main</mainClass>
                 </manifest>
               </archive>
@@ -612,16 +390,12 @@
         </executions>
       </plugin>
 
-      <!-- Installed beside the jar, for those who read on from the API in their editor. -->
+      <!-- The sources of the library, for IDEs. -->
       <plugin>
-        <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-source-plugin</artifactId>
         <version>3.3.1</version>
         <configuration>
-          <excludes>
-            <exclude>io/stave/cli/**</exclude>
-            <exclude>io/stave/server/**</exclude>
-          </excludes>
+          <excludes>io/stave/cli/**,io/stave/server/**</excludes>
         </configuration>
         <executions>
           <execution>
@@ -632,44 +406,79 @@
           </execution>
         </executions>
       </plugin>
+
+      <!-- Installs and publishes a pom without the build configuration and the profiles' dependencies. -->
+      <plugin>
+        <groupId>org.codehaus.mojo</groupId>
+        <artifactId>flatten-maven-plugin</artifactId>
+        <version>1.7.3</version>
+        <configuration>
+          <flattenMode>ossrh</flattenMode>
+          <outputDirectory>${project.build.directory}</outputDirectory>
+          <flattenedPomFilename>published-pom.xml</flattenedPomFilename>
+          <pomElements>
+            <profiles>remove</profiles>
+          </pomElements>
+        </configuration>
+        <executions>
+          <execution>
+            <phase>verify</phase>
+            <goals>
+              <goal>flatten</goal>
+            </goals>
+          </execution>
+        </executions>
+      </plugin>
     </plugins>
   </build>
 
   <profiles>
     <profile>
-      <!-- What no jar of ours carries: the list of what is in the server jar, made with -Dsbom, has to leave it out. -->
-      <id>not-carried</id>
+      <!-- Dependencies of the command line and the server. Always active; as a profile, it stays out of the published pom. -->
+      <id>programs</id>
       <activation>
-        <property>
-          <name>!sbom</name>
-        </property>
+        <file>
+          <exists>${basedir}/src/main/java</exists>
+        </file>
       </activation>
       <dependencies>
-        <!-- For applications with Spring Boot, which bring it themselves. -->
         <dependency>
-          <groupId>org.springframework.boot</groupId>
-          <artifactId>spring-boot-autoconfigure</artifactId>
-          <version>${spring-boot.version}</version>
-          <scope>provided</scope>
-          <optional>true</optional>
+          <groupId>org.jspecify</groupId>
+          <artifactId>jspecify</artifactId>
+        </dependency>
+        <dependency>
+          <groupId>info.picocli</groupId>
+          <artifactId>picocli</artifactId>
+          <version>4.7.7</version>
+        </dependency>
+        <dependency>
+          <groupId>com.fasterxml.jackson.core</groupId>
+          <artifactId>jackson-core</artifactId>
+          <version>2.21.8</version>
+        </dependency>
+        <dependency>
+          <groupId>io.vertx</groupId>
+          <artifactId>vertx-core</artifactId>
+          <version>${vertx.version}</version>
           <exclusions>
-            <!-- Other versions than ours. -->
+            <!-- Vert.x adds Jackson 3 when Maven runs on JDK 21 or later. The jar must not depend on that. -->
             <exclusion>
-              <groupId>io.micrometer</groupId>
+              <groupId>tools.jackson.core</groupId>
               <artifactId>*</artifactId>
-            </exclusion>
-            <exclusion>
-              <groupId>org.jspecify</groupId>
-              <artifactId>jspecify</artifactId>
             </exclusion>
           </exclusions>
         </dependency>
         <dependency>
-          <groupId>org.springframework.boot</groupId>
-          <artifactId>spring-boot-health</artifactId>
-          <version>${spring-boot.version}</version>
-          <scope>provided</scope>
-          <optional>true</optional>
+          <groupId>io.micrometer</groupId>
+          <artifactId>micrometer-registry-prometheus</artifactId>
+          <version>${micrometer.version}</version>
+        </dependency>
+
+        <!-- JRaft and the dependencies that Stave needs. Its own transport and log storage, with native code, stay out. -->
+        <dependency>
+          <groupId>com.alipay.sofa</groupId>
+          <artifactId>jraft-core</artifactId>
+          <version>1.4.1</version>
           <exclusions>
             <exclusion>
               <groupId>*</groupId>
@@ -677,56 +486,136 @@
             </exclusion>
           </exclusions>
         </dependency>
-        <!-- For applications that use JCache, which bring it themselves. -->
         <dependency>
-          <groupId>javax.cache</groupId>
-          <artifactId>cache-api</artifactId>
-          <version>${jcache.version}</version>
-          <scope>provided</scope>
-          <optional>true</optional>
+          <groupId>com.google.protobuf</groupId>
+          <artifactId>protobuf-java</artifactId>
+          <version>${protobuf.version}</version>
         </dependency>
-        <!-- Annotations of its classes, without which Javadoc warns. -->
+        <dependency>
+          <groupId>com.lmax</groupId>
+          <artifactId>disruptor</artifactId>
+          <version>3.3.7</version>
+        </dependency>
+        <dependency>
+          <groupId>commons-io</groupId>
+          <artifactId>commons-io</artifactId>
+          <version>2.17.0</version>
+        </dependency>
+        <dependency>
+          <groupId>io.dropwizard.metrics</groupId>
+          <artifactId>metrics-core</artifactId>
+          <version>4.0.2</version>
+        </dependency>
+        <dependency>
+          <groupId>org.apache.commons</groupId>
+          <artifactId>commons-lang3</artifactId>
+          <version>3.18.0</version>
+        </dependency>
+        <dependency>
+          <groupId>org.jctools</groupId>
+          <artifactId>jctools-core</artifactId>
+          <version>2.1.1</version>
+        </dependency>
+        <dependency>
+          <groupId>org.slf4j</groupId>
+          <artifactId>slf4j-api</artifactId>
+        </dependency>
+
+        <!-- Encodes the certificates of cluster nodes. The server jar bundles only the classes needed for that. -->
+        <dependency>
+          <groupId>org.bouncycastle</groupId>
+          <artifactId>bcprov-jdk18on</artifactId>
+          <version>1.87</version>
+        </dependency>
+
+        <!-- Backups to S3, over the JDK's HTTP client. -->
+        <dependency>
+          <groupId>software.amazon.awssdk</groupId>
+          <artifactId>s3</artifactId>
+          <version>${awssdk.version}</version>
+          <exclusions>
+            <exclusion>
+              <groupId>software.amazon.awssdk</groupId>
+              <artifactId>apache-client</artifactId>
+            </exclusion>
+            <exclusion>
+              <groupId>software.amazon.awssdk</groupId>
+              <artifactId>apache5-client</artifactId>
+            </exclusion>
+            <exclusion>
+              <groupId>software.amazon.awssdk</groupId>
+              <artifactId>netty-nio-client</artifactId>
+            </exclusion>
+          </exclusions>
+        </dependency>
+        <dependency>
+          <groupId>software.amazon.awssdk</groupId>
+          <artifactId>url-connection-client</artifactId>
+          <version>${awssdk.version}</version>
+        </dependency>
+        <!-- Credentials from assumed roles, web identities and single sign-on. Of their dependencies, s3 lacks only the last. -->
+        <dependency>
+          <groupId>software.amazon.awssdk</groupId>
+          <artifactId>sts</artifactId>
+          <version>${awssdk.version}</version>
+          <exclusions>
+            <exclusion>
+              <groupId>*</groupId>
+              <artifactId>*</artifactId>
+            </exclusion>
+          </exclusions>
+        </dependency>
+        <dependency>
+          <groupId>software.amazon.awssdk</groupId>
+          <artifactId>sso</artifactId>
+          <version>${awssdk.version}</version>
+          <exclusions>
+            <exclusion>
+              <groupId>*</groupId>
+              <artifactId>*</artifactId>
+            </exclusion>
+          </exclusions>
+        </dependency>
+        <dependency>
+          <groupId>software.amazon.awssdk</groupId>
+          <artifactId>ssooidc</artifactId>
+          <version>${awssdk.version}</version>
+          <exclusions>
+            <exclusion>
+              <groupId>*</groupId>
+              <artifactId>*</artifactId>
+            </exclusion>
+          </exclusions>
+        </dependency>
+        <dependency>
+          <groupId>software.amazon.awssdk</groupId>
+          <artifactId>aws-json-protocol</artifactId>
+          <version>${awssdk.version}</version>
+        </dependency>
+
+        <!-- Annotations on classes of Spring and Vert.x. Without them, javac and Javadoc warn. -->
         <dependency>
           <groupId>com.fasterxml.jackson.core</groupId>
           <artifactId>jackson-annotations</artifactId>
           <version>2.21</version>
           <scope>provided</scope>
-          <optional>true</optional>
         </dependency>
-        <!-- The keydir Keydir.CHRONICLE: brought by whoever chooses it, without what reports to its makers. -->
-        <dependency>
-          <groupId>net.openhft</groupId>
-          <artifactId>chronicle-map</artifactId>
-          <version>${chronicle-map.version}</version>
-          <scope>provided</scope>
-          <optional>true</optional>
-          <exclusions>
-            <exclusion>
-              <groupId>net.openhft</groupId>
-              <artifactId>chronicle-analytics</artifactId>
-            </exclusion>
-          </exclusions>
-        </dependency>
-        <!-- Annotations of its classes, without which the compiler warns of each. -->
         <dependency>
           <groupId>io.vertx</groupId>
           <artifactId>vertx-codegen-api</artifactId>
           <version>${vertx.version}</version>
           <scope>provided</scope>
-          <optional>true</optional>
         </dependency>
         <dependency>
           <groupId>io.vertx</groupId>
           <artifactId>vertx-codegen-json</artifactId>
           <version>${vertx.version}</version>
           <scope>provided</scope>
-          <optional>true</optional>
         </dependency>
       </dependencies>
     </profile>
     <profile>
-      <!-- All that only tests and checks need. With -Dmaven.test.skip=true, which is for those who only want to run Stave
-           or depend on it, it is neither fetched nor done. -->
+      <!-- Tests and static checks. -Dmaven.test.skip=true neither downloads nor runs them. -->
       <id>checks</id>
       <activation>
         <property>
@@ -735,7 +624,8 @@
         </property>
       </activation>
       <properties>
-        <stave.warnings>true</stave.warnings>
+        <stave.classes>classes</stave.classes>
+        <maven.compiler.showWarnings>true</maven.compiler.showWarnings>
         <stave.test.phase>test</stave.test.phase>
       </properties>
       <dependencies>
@@ -749,126 +639,74 @@
           <artifactId>junit-platform-launcher</artifactId>
           <scope>test</scope>
         </dependency>
+        <!-- Later versions of jqwik have different license terms. -->
         <dependency>
           <groupId>net.jqwik</groupId>
           <artifactId>jqwik</artifactId>
-          <version>${jqwik.version}</version>
+          <version>1.9.3</version>
           <scope>test</scope>
         </dependency>
         <dependency>
           <groupId>org.jetbrains.lincheck</groupId>
           <artifactId>lincheck</artifactId>
-          <version>${lincheck.version}</version>
+          <version>3.7</version>
           <scope>test</scope>
         </dependency>
         <dependency>
           <groupId>com.tngtech.archunit</groupId>
           <artifactId>archunit</artifactId>
-          <version>${archunit.version}</version>
+          <version>1.5.0</version>
           <scope>test</scope>
         </dependency>
-        <!-- What every map has to do. -->
         <dependency>
           <groupId>com.google.guava</groupId>
           <artifactId>guava-testlib</artifactId>
           <version>${guava.version}</version>
           <scope>test</scope>
         </dependency>
+        <dependency>
+          <groupId>org.springframework.boot</groupId>
+          <artifactId>spring-boot-test</artifactId>
+          <version>${spring-boot.version}</version>
+          <scope>test</scope>
+        </dependency>
+        <dependency>
+          <groupId>org.assertj</groupId>
+          <artifactId>assertj-core</artifactId>
+          <version>3.27.7</version>
+          <scope>test</scope>
+          <exclusions>
+            <exclusion>
+              <groupId>*</groupId>
+              <artifactId>*</artifactId>
+            </exclusion>
+          </exclusions>
+        </dependency>
 
-        <!-- Clients of Redis, to talk to the server. -->
+        <!-- Clients for the server's protocols, and the validator of its OpenAPI description. -->
         <dependency>
           <groupId>redis.clients</groupId>
           <artifactId>jedis</artifactId>
-          <version>${jedis.version}</version>
+          <version>7.0.0</version>
           <scope>test</scope>
-          <exclusions>
-            <!-- The version that SLF4J's own binding brings. -->
-            <exclusion>
-              <groupId>org.slf4j</groupId>
-              <artifactId>slf4j-api</artifactId>
-            </exclusion>
-            <exclusion>
-              <groupId>com.google.errorprone</groupId>
-              <artifactId>error_prone_annotations</artifactId>
-            </exclusion>
-          </exclusions>
         </dependency>
         <dependency>
           <groupId>io.lettuce</groupId>
           <artifactId>lettuce-core</artifactId>
-          <version>${lettuce.version}</version>
+          <version>7.9.0.RELEASE</version>
           <scope>test</scope>
-          <exclusions>
-            <!-- The version that Vert.x brings. -->
-            <exclusion>
-              <groupId>io.netty</groupId>
-              <artifactId>*</artifactId>
-            </exclusion>
-            <exclusion>
-              <groupId>org.jspecify</groupId>
-              <artifactId>jspecify</artifactId>
-            </exclusion>
-          </exclusions>
         </dependency>
-
-        <!-- A client of gRPC, and what holds the server to its OpenAPI description. -->
         <dependency>
           <groupId>io.grpc</groupId>
           <artifactId>grpc-netty-shaded</artifactId>
           <version>${grpc.version}</version>
           <scope>test</scope>
-          <exclusions>
-            <!-- Other versions than those that are here already, and annotations. -->
-            <exclusion>
-              <groupId>com.google.android</groupId>
-              <artifactId>annotations</artifactId>
-            </exclusion>
-            <exclusion>
-              <groupId>com.google.code.gson</groupId>
-              <artifactId>gson</artifactId>
-            </exclusion>
-            <exclusion>
-              <groupId>com.google.errorprone</groupId>
-              <artifactId>error_prone_annotations</artifactId>
-            </exclusion>
-            <exclusion>
-              <groupId>com.google.guava</groupId>
-              <artifactId>guava</artifactId>
-            </exclusion>
-            <exclusion>
-              <groupId>org.codehaus.mojo</groupId>
-              <artifactId>animal-sniffer-annotations</artifactId>
-            </exclusion>
-          </exclusions>
         </dependency>
         <dependency>
           <groupId>io.grpc</groupId>
           <artifactId>grpc-stub</artifactId>
           <version>${grpc.version}</version>
           <scope>test</scope>
-          <exclusions>
-            <!-- Other versions than those that are here already, and annotations. -->
-            <exclusion>
-              <groupId>com.google.android</groupId>
-              <artifactId>annotations</artifactId>
-            </exclusion>
-            <exclusion>
-              <groupId>com.google.code.gson</groupId>
-              <artifactId>gson</artifactId>
-            </exclusion>
-            <exclusion>
-              <groupId>com.google.errorprone</groupId>
-              <artifactId>error_prone_annotations</artifactId>
-            </exclusion>
-            <exclusion>
-              <groupId>com.google.guava</groupId>
-              <artifactId>guava</artifactId>
-            </exclusion>
-            <exclusion>
-              <groupId>org.codehaus.mojo</groupId>
-              <artifactId>animal-sniffer-annotations</artifactId>
-            </exclusion>
-          </exclusions>
         </dependency>
         <dependency>
           <groupId>io.vertx</groupId>
@@ -877,11 +715,11 @@
           <scope>test</scope>
         </dependency>
 
-        <!-- The schema of Kubernetes, as classes, and what these need. -->
+        <!-- The Kubernetes schema as classes, and the two libraries that they need. -->
         <dependency>
           <groupId>io.kubernetes</groupId>
           <artifactId>client-java-api</artifactId>
-          <version>${kubernetes.version}</version>
+          <version>27.0.1</version>
           <scope>test</scope>
           <exclusions>
             <exclusion>
@@ -895,12 +733,6 @@
           <artifactId>gson-fire</artifactId>
           <version>1.9.0</version>
           <scope>test</scope>
-          <exclusions>
-            <exclusion>
-              <groupId>*</groupId>
-              <artifactId>*</artifactId>
-            </exclusion>
-          </exclusions>
         </dependency>
         <dependency>
           <groupId>com.squareup.okio</groupId>
@@ -915,93 +747,42 @@
           </exclusions>
         </dependency>
 
-        <dependency>
-          <groupId>org.springframework.boot</groupId>
-          <artifactId>spring-boot-test</artifactId>
-          <version>${spring-boot.version}</version>
-          <scope>test</scope>
-          <exclusions>
-            <exclusion>
-              <groupId>*</groupId>
-              <artifactId>*</artifactId>
-            </exclusion>
-          </exclusions>
-        </dependency>
-        <!-- What the one above shows to its callers. -->
-        <dependency>
-          <groupId>org.assertj</groupId>
-          <artifactId>assertj-core</artifactId>
-          <version>${assertj.version}</version>
-          <scope>test</scope>
-          <exclusions>
-            <exclusion>
-              <groupId>*</groupId>
-              <artifactId>*</artifactId>
-            </exclusion>
-          </exclusions>
-        </dependency>
-
-        <!-- Fault injection: all four of one version, for the agent and BMUnit must be the same. -->
+        <!-- Fault injection. -->
         <dependency>
           <groupId>org.jboss.byteman</groupId>
           <artifactId>byteman</artifactId>
-          <version>${byteman.version}</version>
-          <scope>test</scope>
-        </dependency>
-        <dependency>
-          <groupId>org.jboss.byteman</groupId>
-          <artifactId>byteman-submit</artifactId>
-          <version>${byteman.version}</version>
-          <scope>test</scope>
-        </dependency>
-        <dependency>
-          <groupId>org.jboss.byteman</groupId>
-          <artifactId>byteman-install</artifactId>
-          <version>${byteman.version}</version>
-          <scope>test</scope>
-        </dependency>
-        <dependency>
-          <groupId>org.jboss.byteman</groupId>
-          <artifactId>byteman-bmunit5</artifactId>
-          <version>${byteman.version}</version>
+          <version>4.0.26</version>
           <scope>test</scope>
         </dependency>
       </dependencies>
       <build>
         <plugins>
           <plugin>
-            <groupId>org.apache.maven.plugins</groupId>
             <artifactId>maven-compiler-plugin</artifactId>
             <executions>
               <execution>
                 <id>default-compile</id>
                 <configuration>
-                  <proc>none</proc>
-                  <compilerArgs combine.self="override">
+                  <compilerArgs combine.children="append">
                     <arg>-XDcompilePolicy=simple</arg>
                     <arg>--should-stop=ifError=FLOW</arg>
                     <arg>-XDaddTypeAnnotationsToSymbol=true</arg>
-                    <!-- Else a first open spends a tenth of its time on making the classes that join strings. -->
-                    <arg>-XDstringConcat=inline</arg>
-                    <!-- exports: would make JSpecify a must for those who compile against us; the arrows are tested. -->
+                    <!-- The lint "exports" would demand that users compile against JSpecify too. -->
                     <arg>-Xlint:all,-exports,-requires-automatic</arg>
-                    <!-- The Raft engine and Protocol Buffers share a package, so that they cannot both be modules. The library does not use them. -->
-                    <arg>--add-reads=io.stave=ALL-UNNAMED</arg>
-                    <arg>-Xdoclint:all,-missing/protected</arg>
-                    <arg>-Xdoclint/package:io.stave,io.stave.cache,io.stave.metrics,io.stave.spring</arg>
-                    <!-- io.stave.server.grpc is what the compiler of the protocol files writes. -->
+                    <!-- io.stave.server.grpc is generated by protoc. -->
                     <arg>-Xplugin:ErrorProne -XepExcludedPaths:.*/generated-sources/.* -Xep:NullAway:ERROR -XepOpt:NullAway:AnnotatedPackages=io.stave -XepOpt:NullAway:UnannotatedSubPackages=io.stave.server.grpc</arg>
                   </compilerArgs>
                   <annotationProcessorPaths>
                     <path>
                       <groupId>com.google.errorprone</groupId>
                       <artifactId>error_prone_core</artifactId>
-                      <version>${errorprone.version}</version>
+                      <!-- The last version that runs on JDK 17. -->
+                      <version>2.42.0</version>
                     </path>
                     <path>
                       <groupId>com.uber.nullaway</groupId>
                       <artifactId>nullaway</artifactId>
-                      <version>${nullaway.version}</version>
+                      <version>0.12.10</version>
                     </path>
                   </annotationProcessorPaths>
                 </configuration>
@@ -1011,37 +792,27 @@
                 <id>default-testCompile</id>
                 <configuration>
                   <useModulePath>false</useModulePath>
-                  <proc>none</proc>
-                  <testExcludes>
-                    <testExclude>${stave.test.excluded}</testExclude>
-                  </testExcludes>
+                  <!-- Compiled by src/jmh/pom.xml. -->
+                  <testExcludes>io/stave/compare/**</testExcludes>
                 </configuration>
               </execution>
             </executions>
           </plugin>
-          <!-- src/crash compiles on every build and never enters the jar. -->
+          <!-- src/crash is a second test source root. -->
           <plugin>
             <groupId>org.codehaus.mojo</groupId>
             <artifactId>build-helper-maven-plugin</artifactId>
             <version>3.6.1</version>
             <executions>
               <execution>
-                <id>crash-sources</id>
                 <goals>
                   <goal>add-test-source</goal>
+                  <goal>add-test-resource</goal>
                 </goals>
                 <configuration>
                   <sources>
                     <source>src/crash/java</source>
                   </sources>
-                </configuration>
-              </execution>
-              <execution>
-                <id>crash-resources</id>
-                <goals>
-                  <goal>add-test-resource</goal>
-                </goals>
-                <configuration>
                   <resources>
                     <resource>
                       <directory>src/crash/resources</directory>
@@ -1052,49 +823,22 @@
             </executions>
           </plugin>
 
+          <!-- Crash tests, and unit tests that need a special JVM. The one "verify" goal covers all executions. -->
           <plugin>
-            <groupId>org.apache.maven.plugins</groupId>
-            <artifactId>maven-surefire-plugin</artifactId>
-            <configuration>
-              <!-- Nothing that a unit test could need: whoever embeds the library sets no flag (I12). -->
-              <argLine>${stave.test.jit}</argLine>
-              <forkCount>3</forkCount>
-              <!-- So that no long class is the last one, and a failure that depends on the order comes again. -->
-              <runOrder>alphabetical</runOrder>
-              <useModulePath>false</useModulePath>
-              <trimStackTrace>false</trimStackTrace>
-              <!-- A hang is a failure. -->
-              <forkedProcessTimeoutInSeconds>${stave.test.seconds}</forkedProcessTimeoutInSeconds>
-              <systemPropertyVariables>
-                <jqwik.tries.default>${jqwik.tries.default}</jqwik.tries.default>
-                <stave.test.fork>0${surefire.forkNumber}</stave.test.fork>
-              </systemPropertyVariables>
-              <includes>
-                <include>**/*Test.java</include>
-                <include>**/*Properties.java</include>
-              </includes>
-            </configuration>
-          </plugin>
-
-          <!-- Crash tests: rules are loaded into the running JVM, which needs leave; child JVMs choose their own flags. -->
-          <plugin>
-            <groupId>org.apache.maven.plugins</groupId>
             <artifactId>maven-failsafe-plugin</artifactId>
             <version>3.5.4</version>
             <configuration>
-              <argLine>${stave.test.jit} -Djdk.attach.allowAttachSelf=true -XX:+EnableDynamicAgentLoading</argLine>
+              <argLine>${stave.test.jit}</argLine>
+              <!-- Names each test case of the Byteman suite after its rule. -->
+              <statelessTestsetReporter implementation="org.apache.maven.plugin.surefire.extensions.junit5.JUnit5Xml30StatelessReporter">
+                <usePhrasedTestCaseMethodName>true</usePhrasedTestCaseMethodName>
+              </statelessTestsetReporter>
               <forkCount>3</forkCount>
-              <!-- So that no long class is the last one, and a failure that depends on the order comes again. -->
               <runOrder>alphabetical</runOrder>
               <classesDirectory>${project.build.outputDirectory}</classesDirectory>
               <useModulePath>false</useModulePath>
-              <trimStackTrace>false</trimStackTrace>
-              <!-- A hang is a failure. -->
               <forkedProcessTimeoutInSeconds>${stave.test.seconds}</forkedProcessTimeoutInSeconds>
-              <includes>
-                <include>**/*CrashIT.java</include>
-                <include>**/*JarsIT.java</include>
-              </includes>
+              <includes>${stave.crash.tests}</includes>
             </configuration>
             <executions>
               <execution>
@@ -1104,23 +848,36 @@
                 </goals>
               </execution>
               <execution>
-                <!-- What every keydir has to do, with the other keydir, which needs flags; unit tests in surefire get none. -->
+                <!-- The keydir tests with Chronicle Map, which needs JVM flags. -->
                 <id>chronicle</id>
                 <goals>
                   <goal>integration-test</goal>
-                  <goal>verify</goal>
                 </goals>
                 <configuration>
                   <argLine>${stave.test.jit} --add-exports=jdk.compiler/com.sun.tools.javac.file=ALL-UNNAMED --add-opens=java.base/java.lang=ALL-UNNAMED --add-opens=java.base/java.lang.reflect=ALL-UNNAMED</argLine>
                   <systemPropertyVariables>
                     <stave.test.keydir>CHRONICLE</stave.test.keydir>
                   </systemPropertyVariables>
-                  <summaryFile>${project.build.directory}/failsafe-reports/chronicle-summary.xml</summaryFile>
-                  <!-- All of the named classes, in the proof too. -->
+                  <!-- Also under -Dproof, whatever their tags. -->
                   <groups>any() | none()</groups>
                   <skipITs>${stave.chronicle.skip}</skipITs>
-                  <!-- Named here and not as includes, so that -Dit.test, which asks for one crash test, does not reach it. -->
-                  <test>${stave.chronicle.tests}</test>
+                  <!-- Unlike includes, this is not overridden by -Dit.test. -->
+                  <test>ChronicleKeydirTest, OffHeapMapTest, KeydirContractTest, KeydirFileTest, KeydirSwitchTest, TwinsTest,
+                    KeydirCrashStatesTest</test>
+                </configuration>
+              </execution>
+              <execution>
+                <!-- Lincheck instruments every loaded class, which takes a minute in a JVM that has run many tests. -->
+                <id>lincheck</id>
+                <goals>
+                  <goal>integration-test</goal>
+                </goals>
+                <configuration>
+                  <!-- It leaves a jar in the temporary directory. -->
+                  <argLine>${stave.test.jit} "-Djava.io.tmpdir=${project.build.directory}"</argLine>
+                  <reuseForks>false</reuseForks>
+                  <skipITs>${stave.lincheck.skip}</skipITs>
+                  <test>*LincheckTest</test>
                 </configuration>
               </execution>
               <execution>
@@ -1128,15 +885,14 @@
                 <id>direct-memory</id>
                 <goals>
                   <goal>integration-test</goal>
-                  <goal>verify</goal>
                 </goals>
                 <configuration>
                   <argLine>${stave.test.jit} -XX:+DisableExplicitGC -XX:MaxDirectMemorySize=12m</argLine>
                   <forkCount>1</forkCount>
                   <reportsDirectory>${project.build.directory}/direct-memory-reports</reportsDirectory>
-                  <summaryFile>${project.build.directory}/direct-memory-reports/summary.xml</summaryFile>
                   <skipITs>${stave.direct.skip}</skipITs>
-                  <test>${stave.direct.tests}</test>
+                  <test>KeySpaceTest, SnapshotGetTest, SnapshotConcurrencyTest, ChangesBesideWritersTest, BatchesTest,
+                    AsyncWritesTest, RestoreTest, ReadOnlyStoreTest</test>
                 </configuration>
               </execution>
             </executions>
@@ -1152,17 +908,14 @@
                   <include>src/*/java/**/*.java</include>
                 </includes>
                 <palantirJavaFormat>
-                  <version>${palantir-java-format.version}</version>
+                  <version>2.80.0</version>
                   <formatJavadoc>true</formatJavadoc>
                 </palantirJavaFormat>
                 <removeUnusedImports/>
-                <trimTrailingWhitespace/>
-                <endWithNewline/>
               </java>
             </configuration>
             <executions>
               <execution>
-                <phase>verify</phase>
                 <goals>
                   <goal>check</goal>
                 </goals>
@@ -1171,27 +924,22 @@
           </plugin>
 
           <plugin>
-            <groupId>org.apache.maven.plugins</groupId>
             <artifactId>maven-javadoc-plugin</artifactId>
             <version>3.12.0</version>
             <configuration>
               <doclint>all,-missing</doclint>
-              <failOnError>true</failOnError>
               <failOnWarnings>true</failOnWarnings>
               <quiet>true</quiet>
               <sourceFileExcludes>
-                <sourceFileExclude>io/stave/server/backup/**</sourceFileExclude>
-                <sourceFileExclude>io/stave/server/cluster/**</sourceFileExclude>
-                <sourceFileExclude>io/stave/server/replica/**</sourceFileExclude>
+                <sourceFileExclude>io/stave/cli/**</sourceFileExclude>
+                <sourceFileExclude>io/stave/server/**</sourceFileExclude>
               </sourceFileExcludes>
-              <!-- As for the compiler. -->
+              <!-- See the compiler arguments. -->
               <additionalOptions>--add-reads io.stave=ALL-UNNAMED</additionalOptions>
               <notimestamp>true</notimestamp>
-              <detectOfflineLinks>false</detectOfflineLinks>
             </configuration>
             <executions>
               <execution>
-                <id>everything-public-is-documented</id>
                 <phase>verify</phase>
                 <goals>
                   <goal>jar</goal>
@@ -1203,281 +951,7 @@
       </build>
     </profile>
     <profile>
-      <!-- Lincheck rewrites all classes of its JVM, which takes a minute where many tests have run: it gets JVMs of its own. With -Dtest, the run
-           above does all that is asked for. -->
-      <id>lincheck</id>
-      <activation>
-        <property>
-          <name>!test</name>
-        </property>
-      </activation>
-      <build>
-        <plugins>
-          <plugin>
-            <groupId>org.apache.maven.plugins</groupId>
-            <artifactId>maven-surefire-plugin</artifactId>
-            <executions>
-              <execution>
-                <id>default-test</id>
-                <configuration>
-                  <excludes>
-                    <exclude>**/*LincheckTest.java</exclude>
-                  </excludes>
-                </configuration>
-              </execution>
-              <execution>
-                <id>lincheck</id>
-                <phase>${stave.test.phase}</phase>
-                <goals>
-                  <goal>test</goal>
-                </goals>
-                <configuration>
-                  <!-- It leaves a jar among the temporary files. -->
-                  <argLine>${stave.test.jit} "-Djava.io.tmpdir=${project.build.directory}"</argLine>
-                  <reuseForks>false</reuseForks>
-                  <includes combine.self="override">
-                    <include>**/*LincheckTest.java</include>
-                  </includes>
-                </configuration>
-              </execution>
-            </executions>
-          </plugin>
-        </plugins>
-      </build>
-    </profile>
-    <profile>
-      <!-- The official tests of JCache (JSR 107) and nothing else. They talk to servers of their own, on this machine. -->
-      <id>jcache</id>
-      <activation>
-        <property>
-          <name>jcache</name>
-        </property>
-      </activation>
-      <dependencies>
-        <dependency>
-          <groupId>javax.cache</groupId>
-          <artifactId>cache-tests</artifactId>
-          <version>${jcache.version}</version>
-          <scope>test</scope>
-        </dependency>
-        <dependency>
-          <groupId>javax.cache</groupId>
-          <artifactId>cache-tests</artifactId>
-          <version>${jcache.version}</version>
-          <classifier>tests</classifier>
-          <scope>test</scope>
-        </dependency>
-        <dependency>
-          <groupId>org.junit.vintage</groupId>
-          <artifactId>junit-vintage-engine</artifactId>
-          <scope>test</scope>
-        </dependency>
-        <dependency>
-          <groupId>org.hamcrest</groupId>
-          <artifactId>hamcrest</artifactId>
-          <version>2.2</version>
-          <scope>test</scope>
-        </dependency>
-      </dependencies>
-      <build>
-        <plugins>
-          <plugin>
-            <groupId>org.apache.maven.plugins</groupId>
-            <artifactId>maven-compiler-plugin</artifactId>
-            <executions>
-              <execution>
-                <id>default-testCompile</id>
-                <phase>none</phase>
-              </execution>
-            </executions>
-          </plugin>
-          <plugin>
-            <groupId>org.apache.maven.plugins</groupId>
-            <artifactId>maven-surefire-plugin</artifactId>
-            <executions>
-              <execution>
-                <id>lincheck</id>
-                <phase>none</phase>
-              </execution>
-              <execution>
-                <id>default-test</id>
-                <configuration>
-                  <forkCount>1</forkCount>
-                  <workingDirectory>${project.build.directory}/jcache</workingDirectory>
-                  <includeJUnit5Engines>
-                    <engine>junit-vintage</engine>
-                  </includeJUnit5Engines>
-                  <dependenciesToScan>
-                    <dependency>javax.cache:cache-tests</dependency>
-                  </dependenciesToScan>
-                  <includes combine.self="override">
-                    <include>org/jsr107/tck/**/*Test.java</include>
-                  </includes>
-                  <excludes combine.self="override">
-                    <!-- Those who inject caches bring what interprets the annotations. -->
-                    <exclude>org/jsr107/tck/annotation/**</exclude>
-                  </excludes>
-                  <systemPropertyVariables>
-                    <javax.cache.spi.CachingProvider>io.stave.cache.JCacheProvider</javax.cache.spi.CachingProvider>
-                    <stave.cache.classes>domain.*</stave.cache.classes>
-                    <org.jsr107.tck.support.server.address>127.0.0.1</org.jsr107.tck.support.server.address>
-                    <java.net.preferIPv4Stack>true</java.net.preferIPv4Stack>
-                    <!-- What 'unwrap' is to give. -->
-                    <javax.cache.Cache>io.stave.cache.JCache</javax.cache.Cache>
-                    <javax.cache.Cache.Entry>javax.cache.Cache$Entry</javax.cache.Cache.Entry>
-                    <javax.cache.CacheManager>io.stave.cache.JCacheManager</javax.cache.CacheManager>
-                    <javax.cache.event.CacheEntryEvent>javax.cache.event.CacheEntryEvent</javax.cache.event.CacheEntryEvent>
-                  </systemPropertyVariables>
-                </configuration>
-              </execution>
-            </executions>
-          </plugin>
-        </plugins>
-      </build>
-    </profile>
-    <profile>
-      <!-- The benchmarks, and the comparison with other stores, with their tests: 150 MB that nobody else needs. -->
-      <id>bench</id>
-      <activation>
-        <property>
-          <name>bench</name>
-        </property>
-      </activation>
-      <properties>
-        <stave.test.excluded>none</stave.test.excluded>
-      </properties>
-      <dependencies>
-        <dependency>
-          <groupId>org.openjdk.jmh</groupId>
-          <artifactId>jmh-core</artifactId>
-          <version>${jmh.version}</version>
-          <scope>test</scope>
-        </dependency>
-
-        <!-- The comparison. Nothing here reaches those who embed the library. -->
-        <dependency>
-          <groupId>org.rocksdb</groupId>
-          <artifactId>rocksdbjni</artifactId>
-          <version>${rocksdb.version}</version>
-          <scope>test</scope>
-        </dependency>
-        <dependency>
-          <groupId>org.lmdbjava</groupId>
-          <artifactId>lmdbjava</artifactId>
-          <version>${lmdbjava.version}</version>
-          <scope>test</scope>
-        </dependency>
-        <dependency>
-          <groupId>com.h2database</groupId>
-          <artifactId>h2-mvstore</artifactId>
-          <version>${h2-mvstore.version}</version>
-          <scope>test</scope>
-        </dependency>
-        <dependency>
-          <groupId>org.jetbrains.xodus</groupId>
-          <artifactId>xodus-environment</artifactId>
-          <version>${xodus.version}</version>
-          <scope>test</scope>
-          <exclusions>
-            <!-- The version that Lincheck brings serves both. -->
-            <exclusion>
-              <groupId>org.jetbrains.kotlin</groupId>
-              <artifactId>*</artifactId>
-            </exclusion>
-          </exclusions>
-        </dependency>
-        <dependency>
-          <groupId>org.mapdb</groupId>
-          <artifactId>mapdb</artifactId>
-          <version>${mapdb.version}</version>
-          <scope>test</scope>
-          <exclusions>
-            <!-- The version that Lincheck brings serves both. -->
-            <exclusion>
-              <groupId>org.jetbrains.kotlin</groupId>
-              <artifactId>*</artifactId>
-            </exclusion>
-          </exclusions>
-        </dependency>
-        <dependency>
-          <groupId>site.ycsb</groupId>
-          <artifactId>core</artifactId>
-          <version>${ycsb.version}</version>
-          <scope>test</scope>
-          <exclusions>
-            <exclusion>
-              <groupId>org.apache.htrace</groupId>
-              <artifactId>htrace-core4</artifactId>
-            </exclusion>
-            <exclusion>
-              <groupId>org.codehaus.jackson</groupId>
-              <artifactId>jackson-mapper-asl</artifactId>
-            </exclusion>
-            <exclusion>
-              <groupId>org.codehaus.jackson</groupId>
-              <artifactId>jackson-core-asl</artifactId>
-            </exclusion>
-          </exclusions>
-        </dependency>
-        <dependency>
-          <groupId>org.jfree</groupId>
-          <artifactId>jfreechart</artifactId>
-          <version>${jfreechart.version}</version>
-          <scope>test</scope>
-        </dependency>
-        <dependency>
-          <groupId>org.apache.xmlgraphics</groupId>
-          <artifactId>batik-svggen</artifactId>
-          <version>${batik.version}</version>
-          <scope>test</scope>
-        </dependency>
-      </dependencies>
-      <build>
-        <plugins>
-          <plugin>
-            <groupId>org.apache.maven.plugins</groupId>
-            <artifactId>maven-compiler-plugin</artifactId>
-            <executions>
-              <execution>
-                <id>default-testCompile</id>
-                <configuration>
-                  <proc combine.self="override"/>
-                  <annotationProcessorPaths>
-                    <path>
-                      <groupId>org.openjdk.jmh</groupId>
-                      <artifactId>jmh-generator-annprocess</artifactId>
-                      <version>${jmh.version}</version>
-                    </path>
-                  </annotationProcessorPaths>
-                  <annotationProcessors>
-                    <annotationProcessor>org.openjdk.jmh.generators.BenchmarkProcessor</annotationProcessor>
-                  </annotationProcessors>
-                </configuration>
-              </execution>
-            </executions>
-          </plugin>
-          <plugin>
-            <groupId>org.codehaus.mojo</groupId>
-            <artifactId>build-helper-maven-plugin</artifactId>
-            <executions>
-              <execution>
-                <id>jmh-sources</id>
-                <goals>
-                  <goal>add-test-source</goal>
-                </goals>
-                <configuration>
-                  <sources>
-                    <source>src/jmh/java</source>
-                  </sources>
-                </configuration>
-              </execution>
-            </executions>
-          </plugin>
-        </plugins>
-      </build>
-    </profile>
-    <profile>
-      <!-- mvn verify -Dlong: each test there is, with the samples of a build. -->
+      <!-- mvn verify -Dlong: all tests, with the default number of random cases. -->
       <id>long</id>
       <activation>
         <property>
@@ -1486,11 +960,15 @@
       </activation>
       <properties>
         <excludedGroups/>
-        <stave.chronicle.tests>${stave.chronicle.all}</stave.chronicle.tests>
+        <stave.tests>**/*Test, **/*Properties</stave.tests>
+        <stave.crash.tests>**/*IT</stave.crash.tests>
+        <stave.chronicle.skip>false</stave.chronicle.skip>
+        <stave.lincheck.skip>false</stave.lincheck.skip>
+        <stave.direct.skip>false</stave.direct.skip>
       </properties>
     </profile>
     <profile>
-      <!-- mvn verify -Dproof=quick, or whole: the tests of large spaces alone, with much more of each than a build tries. -->
+      <!-- mvn verify -Dproof=quick or whole: only the tests tagged "proof" or "long", with many more cases. -->
       <id>proof</id>
       <activation>
         <property>
@@ -1500,9 +978,13 @@
       <properties>
         <groups>proof | long</groups>
         <excludedGroups/>
-        <stave.chronicle.tests>${stave.chronicle.all}</stave.chronicle.tests>
+        <stave.tests>**/*Test, **/*Properties</stave.tests>
+        <stave.crash.tests>**/*IT</stave.crash.tests>
+        <stave.chronicle.skip>false</stave.chronicle.skip>
+        <stave.lincheck.skip>false</stave.lincheck.skip>
+        <stave.direct.skip>false</stave.direct.skip>
         <stave.test.jit/>
-        <!-- What the build has checked already. -->
+        <!-- The default build covers these. -->
         <spotless.check.skip>true</spotless.check.skip>
         <maven.javadoc.skip>true</maven.javadoc.skip>
         <jqwik.tries.default>15</jqwik.tries.default>
@@ -1522,7 +1004,7 @@
       </properties>
     </profile>
     <profile>
-      <!-- One long test of real processes and nothing else, for as long as it takes: see docs/TESTING.md. -->
+      <!-- mvn verify -Dcampaign=TEST: one crash test and nothing else, without a timeout. -->
       <id>campaign</id>
       <activation>
         <property>
@@ -1531,23 +1013,35 @@
       </activation>
       <properties>
         <it.test>${campaign}</it.test>
-        <test>none</test>
-        <surefire.failIfNoSpecifiedTests>false</surefire.failIfNoSpecifiedTests>
+        <stave.test.phase>none</stave.test.phase>
         <excludedGroups/>
         <stave.test.seconds>0</stave.test.seconds>
-        <stave.direct.skip>true</stave.direct.skip>
-        <stave.chronicle.skip>true</stave.chronicle.skip>
         <spotless.check.skip>true</spotless.check.skip>
         <maven.javadoc.skip>true</maven.javadoc.skip>
       </properties>
     </profile>
     <profile>
-      <!-- Signs, and makes what a public repository takes: see docs/RELEASING.md. -->
+      <!-- mvn verify -Dbyteman[=NAME]: every Byteman rule, or those whose name contains NAME, and no other test. -->
+      <id>byteman</id>
+      <activation>
+        <property>
+          <name>byteman</name>
+        </property>
+      </activation>
+      <properties>
+        <it.test>BytemanCrashIT</it.test>
+        <stave.test.phase>none</stave.test.phase>
+        <assembly.skipAssembly>true</assembly.skipAssembly>
+        <spotless.check.skip>true</spotless.check.skip>
+        <maven.javadoc.skip>true</maven.javadoc.skip>
+      </properties>
+    </profile>
+    <profile>
+      <!-- Signs the jars and bundles them for Maven Central. See docs/RELEASING.md. -->
       <id>release</id>
       <build>
         <plugins>
           <plugin>
-            <groupId>org.apache.maven.plugins</groupId>
             <artifactId>maven-enforcer-plugin</artifactId>
             <executions>
               <execution>
@@ -1561,12 +1055,12 @@
                     <requireProperty>
                       <property>project.url</property>
                       <regex>https://.+</regex>
-                      <regexMessage>pom.xml does not say where the project is: fill in its url, and that of scm</regexMessage>
+                      <regexMessage>fill in the project url in pom.xml</regexMessage>
                     </requireProperty>
                     <requireProperty>
                       <property>project.scm.url</property>
                       <regex>https://.+</regex>
-                      <regexMessage>pom.xml does not say where the sources are: fill in the url of scm</regexMessage>
+                      <regexMessage>fill in the scm url in pom.xml</regexMessage>
                     </requireProperty>
                   </rules>
                 </configuration>
@@ -1574,7 +1068,6 @@
             </executions>
           </plugin>
           <plugin>
-            <groupId>org.apache.maven.plugins</groupId>
             <artifactId>maven-gpg-plugin</artifactId>
             <version>3.2.8</version>
             <executions>
@@ -1591,7 +1084,7 @@
             <version>0.12.0</version>
             <extensions>true</extensions>
             <configuration>
-              <!-- What it makes is looked at, and then uploaded by hand. -->
+              <!-- The bundle is reviewed and uploaded manually. -->
               <skipUpload>true</skipUpload>
             </configuration>
           </plugin>

@@ -28,6 +28,11 @@
     <dependencySet>
       <outputDirectory>/</outputDirectory>
       <useProjectArtifact>false</useProjectArtifact>
+      <includes>
+        <include>org.agrona:agrona</include>
+        <include>info.picocli:picocli</include>
+        <include>com.fasterxml.jackson.core:jackson-core</include>
+      </includes>
       <unpack>true</unpack>
       <unpackOptions>
         <excludes>
@@ -43,6 +48,11 @@
     <dependencySet>
       <outputDirectory>/META-INF/licences/${artifact.artifactId}</outputDirectory>
       <useProjectArtifact>false</useProjectArtifact>
+      <includes>
+        <include>org.agrona:agrona</include>
+        <include>info.picocli:picocli</include>
+        <include>com.fasterxml.jackson.core:jackson-core</include>
+      </includes>
       <unpack>true</unpack>
       <unpackOptions>
         <includes>

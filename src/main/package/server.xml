@@ -30,16 +30,6 @@
     <dependencySet>
       <outputDirectory>/</outputDirectory>
       <useProjectArtifact>false</useProjectArtifact>
-      <!-- Maven's word for compile and provided together. -->
-      <scope>compile</scope>
-      <excludes>
-        <exclude>net.openhft:*</exclude>
-        <exclude>org.springframework*:*</exclude>
-        <exclude>javax.cache:*</exclude>
-        <exclude>com.fasterxml.jackson.core:jackson-annotations</exclude>
-        <exclude>io.vertx:vertx-codegen-*</exclude>
-      </excludes>
-      <useTransitiveFiltering>true</useTransitiveFiltering>
       <unpack>true</unpack>
       <unpackOptions>
         <excludes>
@@ -67,15 +57,6 @@
     <dependencySet>
       <outputDirectory>/META-INF/licences/${artifact.artifactId}</outputDirectory>
       <useProjectArtifact>false</useProjectArtifact>
-      <scope>compile</scope>
-      <excludes>
-        <exclude>net.openhft:*</exclude>
-        <exclude>org.springframework*:*</exclude>
-        <exclude>javax.cache:*</exclude>
-        <exclude>com.fasterxml.jackson.core:jackson-annotations</exclude>
-        <exclude>io.vertx:vertx-codegen-*</exclude>
-      </excludes>
-      <useTransitiveFiltering>true</useTransitiveFiltering>
       <unpack>true</unpack>
       <unpackOptions>
         <includes>

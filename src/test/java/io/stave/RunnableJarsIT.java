@@ -35,9 +35,8 @@ class RunnableJarsIT {
     private static final Pattern CLASS = Pattern.compile("(?!.*module-info).*\\.class");
 
     /** Those whose jars have no licence in them because it is the one that Stave has too, or needs no notice. */
-    private static final Pattern WITHOUT =
-            Pattern.compile("agrona|disruptor|jctools-core|jraft-core|jspecify|LatencyUtils"
-                    + "|metrics-core|netty-.*|picocli|prometheus-metrics-.*|reactive-streams|vertx-core.*");
+    private static final Pattern WITHOUT = Pattern.compile("agrona|disruptor|jctools-core|jraft-core|jspecify"
+            + "|metrics-core|netty-.*|picocli|prometheus-metrics-.*|reactive-streams|vertx-core.*");
 
     /** {@code …/artifact/version/artifact-version.jar}, as in every Maven repository. */
     private static final Pattern LIBRARY = Pattern.compile(".*/([^/]+)/[^/]+/[^/]+\\.jar");

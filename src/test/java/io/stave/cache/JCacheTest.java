@@ -32,7 +32,7 @@ import javax.cache.spi.CachingProvider;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** What the official tests of JCache do not ask for; {@code mvn -Djcache test} runs those. */
+/** Behavior that the JCache TCK ({@code src/test/jcache}) does not cover. */
 class JCacheTest {
 
     @TempDir
