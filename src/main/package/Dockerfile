@@ -17,7 +17,7 @@ WORKDIR /var/lib/stave
 VOLUME /var/lib/stave
 ENV JAVA_HOME=/opt/java STAVE_DATA=/var/lib/stave STAVE_HOST=0.0.0.0
 EXPOSE 7379 6379
-# With TLS the server has no answer to this, and closes the connection.
+# With TLS the server does not respond to this, and closes the connection.
 HEALTHCHECK --start-period=1m CMD bash -c 'exec 3<>/dev/tcp/127.0.0.1/${STAVE_HTTP_PORT:-7379} \
     && printf "GET /readyz?exclude=disk HTTP/1.0\r\n\r\n" >&3 && { read -r line <&3; [[ -z $line || $line == *" 200 "* ]]; }'
 ENTRYPOINT ["stave"]

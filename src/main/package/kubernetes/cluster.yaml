@@ -1,4 +1,4 @@
-# A cluster of three nodes. It wants the Secrets stave-tls and stave-join first: docs/OPERATIONS.md has the commands.
+# A cluster of three nodes. Create the Secrets stave-tls and stave-join first: see docs/OPERATIONS.md.
 apiVersion: v1
 kind: Service
 metadata:
@@ -8,10 +8,10 @@ spec:
   ports:
     - {name: http, port: 7379}
     - {name: redis, port: 6379}
-    # For a node that joins: any that is ready lets it in.
+    # A new node can join through any ready node.
     - {name: cluster, port: 7380}
 ---
-# Gives each node a name that stays when its address changes, also to one that is not ready yet.
+# Gives each node a stable DNS name, even before it is ready.
 apiVersion: v1
 kind: Service
 metadata:
@@ -39,7 +39,7 @@ metadata:
 spec:
   serviceName: stave-nodes
   replicas: 3
-  # After all were down, each needs another one to become ready.
+  # After a full outage, no node becomes ready without a peer.
   podManagementPolicy: Parallel
   selector:
     matchLabels: {app: stave}
@@ -51,7 +51,7 @@ spec:
       automountServiceAccountToken: false
       terminationGracePeriodSeconds: 60
       securityContext: {runAsNonRoot: true, runAsUser: 999, runAsGroup: 999, fsGroup: 999}
-      # Two of three nodes on one machine would lose the majority with it. Remove this to try it on one machine.
+      # Losing a machine with two of the three nodes would lose the majority. Remove this to try it on one machine.
       affinity:
         podAntiAffinity:
           requiredDuringSchedulingIgnoredDuringExecution:
@@ -65,8 +65,8 @@ spec:
             - bash
             - -ec
             - |
-              # A disk without data is that of a new node. The Secret says what to do: 'found' has the first node found the
-              # cluster, and what 'stave cluster add' prints has the others join, and who comes back without a disk.
+              # An empty disk means a new node. If the Secret is 'found', the first node creates the cluster. If it is the
+              # output of 'stave cluster add', the node joins, as does one that has lost its disk.
               export STAVE_CLUSTER_ADDRESS=$HOSTNAME.stave-nodes:7380
               trap exit TERM
               until [[ -e $STAVE_DATA/cluster ]]; do
@@ -75,7 +75,7 @@ spec:
                       export STAVE_JOIN=stave:7380/${join##*/}
                       break
                   elif [[ $join == found && $HOSTNAME == *-0 ]]; then
-                      # Nodes that others reach need a token. Nobody knows this one: make your own.
+                      # Nodes that listen on a network need a token. This one is discarded: create your own.
                       [[ -e $STAVE_DATA/tokens ]] || stave token create first >/dev/null
                       stave cluster create --cluster-address "$STAVE_CLUSTER_ADDRESS" >/dev/null
                   else
@@ -85,7 +85,7 @@ spec:
               done
               exec stave serve
           env:
-            # Not the volume itself, which may have other files, such as lost+found.
+            # Not the volume itself, which may contain other files, such as lost+found.
             - {name: STAVE_DATA, value: /var/lib/stave/data}
             - {name: STAVE_HOST, value: 0.0.0.0}
             - {name: STAVE_TLS_CERT, value: /etc/stave/tls/tls.crt}
@@ -97,7 +97,7 @@ spec:
             - {name: http, containerPort: 7379}
             - {name: redis, containerPort: 6379}
             - {name: cluster, containerPort: 7380}
-          # To recover a large store takes long, and nothing answers before.
+          # Recovering a large store can take a while, and no probe responds until then.
           startupProbe:
             httpGet: {path: /livez, port: http, scheme: HTTPS}
             periodSeconds: 5
@@ -106,13 +106,13 @@ spec:
             httpGet: {path: /livez, port: http, scheme: HTTPS}
             timeoutSeconds: 5
             failureThreshold: 6
-          # A pod with a low disk stays in the Service, so that clients can still read and delete keys.
+          # A pod low on disk space stays in the Service, so that clients can still read and delete keys.
           readinessProbe:
             httpGet: {path: "/readyz?exclude=disk", port: http, scheme: HTTPS}
             periodSeconds: 5
             timeoutSeconds: 5
             failureThreshold: 2
-          # Others are told that the server goes before it does.
+          # Let the pod leave its Service before the server stops.
           lifecycle:
             preStop:
               exec: {command: [sleep, "5"]}

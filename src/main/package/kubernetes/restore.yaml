@@ -1,4 +1,4 @@
-# Brings the newest backup to the disk of stave-0, while no server runs: docs/OPERATIONS.md has the commands.
+# Restores the newest backup to stave-0's volume while no server is running: see docs/OPERATIONS.md.
 apiVersion: batch/v1
 kind: Job
 metadata:
@@ -17,7 +17,7 @@ spec:
             - bash
             - -ec
             - |
-              # What a server had there is kept beside it. A restore that was interrupted continues.
+              # Existing data is moved aside. An interrupted restore resumes.
               if [[ -e $STAVE_DATA/store || -e $STAVE_DATA/cluster ]]; then
                   mv "$STAVE_DATA" "$STAVE_DATA.$(date +%s)"
               fi

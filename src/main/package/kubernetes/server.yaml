@@ -1,4 +1,4 @@
-# One server. It wants the Secret stave-tls first: docs/OPERATIONS.md has the commands.
+# A standalone server. Create the Secret stave-tls first: see docs/OPERATIONS.md.
 apiVersion: v1
 kind: Service
 metadata:
@@ -33,11 +33,11 @@ spec:
             - bash
             - -ec
             - |
-              # A server that others reach needs a token. Nobody knows this one: make your own.
+              # A server that listens on a network needs a token. This one is discarded: create your own.
               [[ -e $STAVE_DATA/tokens ]] || stave token create first >/dev/null
               exec stave serve
           env:
-            # Not the volume itself, which may have other files, such as lost+found.
+            # Not the volume itself, which may contain other files, such as lost+found.
             - {name: STAVE_DATA, value: /var/lib/stave/data}
             - {name: STAVE_HOST, value: 0.0.0.0}
             - {name: STAVE_TLS_CERT, value: /etc/stave/tls/tls.crt}
@@ -48,7 +48,7 @@ spec:
           ports:
             - {name: http, containerPort: 7379}
             - {name: redis, containerPort: 6379}
-          # To recover a large store takes long, and nothing answers before.
+          # Recovering a large store can take a while, and no probe responds until then.
           startupProbe:
             httpGet: {path: /livez, port: http, scheme: HTTPS}
             periodSeconds: 5
@@ -57,13 +57,13 @@ spec:
             httpGet: {path: /livez, port: http, scheme: HTTPS}
             timeoutSeconds: 5
             failureThreshold: 6
-          # A pod with a low disk stays in the Service, so that clients can still read and delete keys.
+          # A pod low on disk space stays in the Service, so that clients can still read and delete keys.
           readinessProbe:
             httpGet: {path: "/readyz?exclude=disk", port: http, scheme: HTTPS}
             periodSeconds: 5
             timeoutSeconds: 5
             failureThreshold: 2
-          # Others are told that the server goes before it does.
+          # Let the pod leave its Service before the server stops.
           lifecycle:
             preStop:
               exec: {command: [sleep, "5"]}

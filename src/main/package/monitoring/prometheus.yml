@@ -1,4 +1,4 @@
-# Settings of Prometheus that watch Stave. The token is one of 'stave token create prometheus --right read'.
+# Prometheus configuration for scraping Stave. Create the token with 'stave token create prometheus --right read'.
 scrape_configs:
   - job_name: stave
     scheme: https
