@@ -8,6 +8,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import com.alipay.sofa.jraft.entity.LogId;
 import com.alipay.sofa.jraft.util.Endpoint;
 import com.google.protobuf.Struct;
+import com.google.protobuf.Value;
 import io.stave.server.cluster.backup.BackupProtocol;
 import io.stave.server.cluster.backup.BackupProtocol.ShareStatus;
 import io.stave.server.cluster.backup.BackupProtocol.Step;
@@ -25,6 +26,7 @@ import io.stave.server.cluster.members.MembershipProtocol.Removal;
 import io.stave.server.cluster.members.MembershipProtocol.SplitResponse;
 import io.stave.server.cluster.members.Report;
 import io.stave.server.cluster.members.StateProtocol;
+import io.stave.server.cluster.members.StateProtocol.MemberStates;
 import io.stave.server.cluster.members.StateProtocol.StateResponse;
 import io.stave.server.cluster.node.Epochs;
 import io.stave.server.cluster.node.HandOffStore.Item;
@@ -35,6 +37,7 @@ import io.stave.server.cluster.wire.ControlMessage.Done;
 import io.stave.server.cluster.wire.ControlMessage.Empty;
 import io.stave.server.cluster.wire.ControlRpc;
 import io.stave.server.cluster.wire.Fields;
+import io.stave.server.service.MemberState.Participation;
 import io.stave.server.service.Slots;
 import java.io.IOException;
 import java.io.InputStream;
@@ -104,6 +107,35 @@ class ReleasedMessagesTest {
                 request("state-leaderless", StateProtocol.STATE).sender().name(),
                 leaderless.memory().receiverName());
         assertFalse(exchange("members", StateProtocol.MEMBERS).members().isEmpty());
+    }
+
+    /** Only these two messages have gained fields since release 0.3.0, which ignores them. */
+    @Test
+    void reportsOnlyAddFieldsToThoseOfRelease030() throws IOException {
+        Struct state = Struct.parseFrom(recorded("state-0.3.0.response"));
+        StateResponse response = StateProtocol.STATE.response().apply(state);
+        assertEquals(state, withoutAddedFields(response.encode()));
+        assertEquals("0.3.0", response.report().state().release());
+        assertEquals(Participation.ACTIVE, response.report().state().participation());
+        assertEquals(ShardState.UNKNOWN, response.report().replicas().get(0).received());
+
+        Struct members = Struct.parseFrom(recorded("members-0.3.0.response"));
+        MemberStates decoded = StateProtocol.MEMBERS.response().apply(members);
+        assertEquals(members, withoutAddedFields(decoded.encode()));
+    }
+
+    private static Struct withoutAddedFields(Struct message) {
+        Struct.Builder fields = message.toBuilder();
+        List.of("warning", "participation", "received").forEach(fields::removeFields);
+        message.getFieldsMap().forEach((name, value) -> {
+            if (value.getListValue().getValuesList().stream().anyMatch(Value::hasStructValue)) {
+                List<Struct> nested = Fields.structs(message, name).stream()
+                        .map(ReleasedMessagesTest::withoutAddedFields)
+                        .toList();
+                fields.putFields(name, Fields.value(nested));
+            }
+        });
+        return fields.build();
     }
 
     @Test
