@@ -5,6 +5,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import com.sun.management.GarbageCollectionNotificationInfo;
 import com.sun.management.GcInfo;
 import io.netty.util.concurrent.EventExecutor;
+import io.stave.server.runtime.DaemonThreads;
 import io.vertx.core.Vertx;
 import io.vertx.core.internal.VertxInternal;
 import java.io.FileDescriptor;
@@ -98,9 +99,7 @@ public final class MemoryGuard implements Runnable {
     }
 
     public void start() {
-        Thread thread = new Thread(this, "stave-memory-guard");
-        thread.setDaemon(true);
-        thread.start();
+        DaemonThreads.create("stave-memory-guard", this).start();
     }
 
     @Override

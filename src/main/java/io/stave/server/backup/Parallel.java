@@ -1,5 +1,6 @@
 package io.stave.server.backup;
 
+import io.stave.server.runtime.DaemonThreads;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.util.ArrayList;
@@ -32,11 +33,7 @@ final class Parallel {
      * @throws CancellationException if the calling thread was interrupted
      */
     static <T> void each(Collection<T> items, Work<T> work) {
-        ExecutorService pool = Executors.newFixedThreadPool(THREADS, task -> {
-            Thread thread = new Thread(task, "stave-backup-copy");
-            thread.setDaemon(true);
-            return thread;
-        });
+        ExecutorService pool = Executors.newFixedThreadPool(THREADS, DaemonThreads.named("stave-backup-copy"));
         try {
             List<Future<?>> ends = new ArrayList<>();
             for (T item : items) {

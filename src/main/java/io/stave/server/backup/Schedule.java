@@ -3,6 +3,7 @@ package io.stave.server.backup;
 import static java.util.concurrent.TimeUnit.MILLISECONDS;
 
 import io.stave.server.backup.BackupException.Reason;
+import io.stave.server.runtime.DaemonThreads;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
 import java.time.Duration;
@@ -56,8 +57,8 @@ public final class Schedule implements AutoCloseable {
     private final Instant started = Instant.now();
     private final CountDownLatch closing = new CountDownLatch(1);
     private final AtomicLong failures = new AtomicLong();
-    private final Thread thread = new Thread(this::run, "stave-backup");
-    private final Thread watch = new Thread(this::watch, "stave-backup-watch");
+    private final Thread thread = DaemonThreads.create("stave-backup", this::run);
+    private final Thread watch = DaemonThreads.create("stave-backup-watch", this::watch);
     private final Patience patience;
     private volatile boolean looked;
     private volatile @Nullable Instant newest;
@@ -79,10 +80,8 @@ public final class Schedule implements AutoCloseable {
 
     static Schedule start(Plan plan, Node node, Patience patience) {
         Schedule schedule = new Schedule(plan, node, patience);
-        for (Thread one : List.of(schedule.thread, schedule.watch)) {
-            one.setDaemon(true);
-            one.start();
-        }
+        schedule.thread.start();
+        schedule.watch.start();
         return schedule;
     }
 

@@ -1,5 +1,6 @@
 package io.stave.server.commands;
 
+import io.stave.server.runtime.DaemonThreads;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
@@ -43,8 +44,7 @@ final class TourClients implements AutoCloseable {
     void start() {
         for (int i = 0; i < CLIENTS; i++) {
             int client = i;
-            Thread thread = new Thread(() -> write(client), "client-" + i);
-            thread.setDaemon(true);
+            Thread thread = DaemonThreads.create("client-" + i, () -> write(client));
             thread.start();
             threads.add(thread);
         }

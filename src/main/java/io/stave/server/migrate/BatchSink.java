@@ -4,6 +4,7 @@ import com.fasterxml.jackson.core.JsonGenerator;
 import io.stave.cli.common.Json;
 import io.stave.cli.terminal.Text;
 import io.stave.cli.terminal.Units;
+import io.stave.server.runtime.DaemonThreads;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
@@ -39,11 +40,7 @@ final class BatchSink implements Sink, AutoCloseable {
     private static final long LONGEST_TTL_SECONDS = 36_500L * 24 * 60 * 60;
 
     private final ServerClient server;
-    private final ExecutorService sender = Executors.newSingleThreadExecutor(work -> {
-        Thread thread = new Thread(work, "stave-import");
-        thread.setDaemon(true);
-        return thread;
-    });
+    private final ExecutorService sender = Executors.newSingleThreadExecutor(DaemonThreads.named("stave-import"));
 
     private final ByteArrayOutputStream bytes = new ByteArrayOutputStream(2 * FULL_BYTES);
     private @Nullable JsonGenerator json;

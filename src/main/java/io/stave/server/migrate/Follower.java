@@ -11,6 +11,7 @@ import io.stave.server.service.KeyValueService.Consistency;
 import io.stave.server.service.Namespace;
 import io.stave.server.service.ServiceException;
 import io.stave.server.service.Transaction;
+import io.stave.server.runtime.DaemonThreads;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.Map;
@@ -113,9 +114,7 @@ public final class Follower implements AutoCloseable {
     }
 
     private void start(Runnable work) {
-        Thread thread = new Thread(work, "stave-follow");
-        thread.setDaemon(true);
-        thread.start();
+        DaemonThreads.create("stave-follow", work).start();
     }
 
     private interface Step {

@@ -2,6 +2,7 @@ package io.stave.server.replica;
 
 import io.stave.StaveException;
 import io.stave.server.service.ServiceException;
+import io.stave.server.runtime.DaemonThreads;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
 import java.util.concurrent.Executors;
@@ -18,11 +19,8 @@ public final class Housekeeping implements AutoCloseable {
 
     private static final int PATIENCE_SECONDS = 10;
 
-    private final ScheduledExecutorService thread = Executors.newSingleThreadScheduledExecutor(task -> {
-        Thread created = new Thread(task, "stave-housekeeping");
-        created.setDaemon(true);
-        return created;
-    });
+    private final ScheduledExecutorService thread =
+            Executors.newSingleThreadScheduledExecutor(DaemonThreads.named("stave-housekeeping"));
 
     /**
      * Has a job done for as long as this is open.

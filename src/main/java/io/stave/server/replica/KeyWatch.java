@@ -4,6 +4,7 @@ import io.stave.server.service.Key;
 import io.stave.server.service.KeyValueService;
 import io.stave.server.service.Transaction;
 import io.stave.server.service.Transaction.Outcome;
+import io.stave.server.runtime.DaemonThreads;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
 import java.util.List;
@@ -72,9 +73,7 @@ public final class KeyWatch implements AutoCloseable {
             all.forEach(one -> expiries(one, one.replica(), MOST_BYTES / all.size()));
             if (!runs) {
                 runs = true;
-                Thread thread = new Thread(this::run, "stave-expiries");
-                thread.setDaemon(true);
-                thread.start();
+                DaemonThreads.create("stave-expiries", this::run).start();
             }
         }
     }

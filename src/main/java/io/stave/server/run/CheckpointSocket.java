@@ -7,6 +7,7 @@ import io.stave.server.backup.Node;
 import io.stave.server.backup.Progress;
 import io.stave.server.backup.Repository;
 import io.stave.server.backup.Upload;
+import io.stave.server.runtime.DaemonThreads;
 import java.io.DataInputStream;
 import java.io.DataOutputStream;
 import java.io.IOException;
@@ -74,9 +75,7 @@ public final class CheckpointSocket implements AutoCloseable {
                 throw e;
             }
             CheckpointSocket socket = new CheckpointSocket(path, channel, node);
-            Thread thread = new Thread(socket::serve, "stave-checkpoint");
-            thread.setDaemon(true);
-            thread.start();
+            DaemonThreads.create("stave-checkpoint", socket::serve).start();
             return socket;
         } catch (IOException | RuntimeException e) {
             LOG.log(
@@ -113,9 +112,8 @@ public final class CheckpointSocket implements AutoCloseable {
             try {
                 SocketChannel client = channel.accept();
                 // A backup may take hours, and others need not wait for it.
-                Thread thread = new Thread(() -> answer(client), "stave-checkpoint-answer");
-                thread.setDaemon(true);
-                thread.start();
+                DaemonThreads.create("stave-checkpoint-answer", () -> answer(client))
+                        .start();
             } catch (IOException e) {
                 // The client has gone, or the server is about to, or there are too many files open.
                 LockSupport.parkNanos(PAUSE_NANOS);

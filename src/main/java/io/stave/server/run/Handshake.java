@@ -1,5 +1,6 @@
 package io.stave.server.run;
 
+import io.stave.server.runtime.DaemonThreads;
 import io.vertx.core.net.PemKeyCertOptions;
 import java.lang.System.Logger.Level;
 import java.nio.ByteBuffer;
@@ -35,19 +36,16 @@ final class Handshake {
     /** Runs one on a thread of its own; completes when that has ended, also if it has failed. */
     static CompletableFuture<@Nullable Void> begin(PemKeyCertOptions pair, X509Certificate certificate) {
         CompletableFuture<@Nullable Void> end = new CompletableFuture<>();
-        Thread thread = new Thread(
-                () -> {
-                    try {
-                        boolean unused = run(pair, certificate);
-                    } catch (Exception e) { // which Vert.x declares
-                        System.getLogger("io.stave").log(Level.DEBUG, "the first client will wait for TLS", e);
-                    } finally {
-                        end.complete(null);
-                    }
-                },
-                "stave-tls");
-        thread.setDaemon(true);
-        thread.start();
+        Runnable warmUp = () -> {
+            try {
+                boolean unused = run(pair, certificate);
+            } catch (Exception e) { // which Vert.x declares
+                System.getLogger("io.stave").log(Level.DEBUG, "the first client will wait for TLS", e);
+            } finally {
+                end.complete(null);
+            }
+        };
+        DaemonThreads.create("stave-tls", warmUp).start();
         return end;
     }
 

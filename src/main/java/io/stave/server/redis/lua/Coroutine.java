@@ -2,6 +2,7 @@ package io.stave.server.redis.lua;
 
 import static io.stave.server.redis.lua.Nil.NIL;
 
+import io.stave.server.runtime.DaemonThreads;
 import java.util.concurrent.SynchronousQueue;
 import org.jspecify.annotations.Nullable;
 
@@ -128,9 +129,8 @@ public final class Coroutine {
         }
         begun = true;
         run.add(this);
-        Thread thread = new Thread(null, () -> work(arguments), "stave-script-coroutine", Run.STACK_BYTES);
-        thread.setDaemon(true);
-        thread.start();
+        DaemonThreads.create("stave-script-coroutine", Run.STACK_BYTES, () -> work(arguments))
+                .start();
     }
 
     private void work(Object[] arguments) {

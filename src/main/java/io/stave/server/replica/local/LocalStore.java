@@ -31,6 +31,7 @@ import io.stave.server.service.Slots;
 import io.stave.server.service.Transaction;
 import io.stave.server.service.Transaction.Outcome;
 import io.stave.server.service.Value;
+import io.stave.server.runtime.DaemonThreads;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
 import java.nio.file.Path;
@@ -43,9 +44,7 @@ import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.Executor;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
-import java.util.concurrent.ThreadFactory;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
@@ -163,7 +162,7 @@ public final class LocalStore implements KeyValueService {
             Supplier<@Nullable Executor> eventLoop) {
         this.checkpoint = checkpoint;
         this.clock = clock;
-        this.workers = Executors.newFixedThreadPool(WORKERS, daemons("stave-worker-"));
+        this.workers = Executors.newFixedThreadPool(WORKERS, DaemonThreads.numbered("stave-worker"));
         this.scans = new Scans(workers);
         this.replica = new LocalReplica(opener, this::append, workers, quotas);
         this.log = new LocalLog(replica, watch, clock::millis, this::reopen, eventLoop);
@@ -229,15 +228,6 @@ public final class LocalStore implements KeyValueService {
             store.close();
             throw e;
         }
-    }
-
-    private static ThreadFactory daemons(String name) {
-        AtomicInteger number = new AtomicInteger();
-        return task -> {
-            Thread thread = new Thread(task, name + number.incrementAndGet());
-            thread.setDaemon(true);
-            return thread;
-        };
     }
 
     /** Frees what nobody uses any more of long values: what was unused at the last call too. */

@@ -16,6 +16,7 @@ import io.stave.server.service.Key;
 import io.stave.server.service.ServiceException;
 import io.stave.server.service.Slots;
 import io.stave.server.service.Value;
+import io.stave.server.runtime.DaemonThreads;
 import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -125,9 +126,7 @@ final class StoreFeed implements Watchers.Source, AutoCloseable {
             // Has the store keep deletes before a cursor is handed out: it may be closed before the thread runs.
             store.get().changes(ALL).after(0).close();
             watchers.begin(present());
-            Thread thread = new Thread(this::run, "stave-watch");
-            thread.setDaemon(true);
-            thread.start();
+            DaemonThreads.create("stave-watch", this::run).start();
             running = true;
         }
         return watchers.reached();

@@ -1,5 +1,6 @@
 package io.stave.server.replica.local;
 
+import io.stave.server.runtime.DaemonThreads;
 import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.function.Supplier;
@@ -58,8 +59,7 @@ final class WriteScheduler {
     WriteScheduler(Queue queue, Supplier<@Nullable Executor> eventLoop) {
         this.queue = queue;
         this.eventLoop = eventLoop;
-        this.thread = new Thread(this::run, "stave-writer");
-        this.thread.setDaemon(true);
+        this.thread = DaemonThreads.create("stave-writer", this::run);
     }
 
     void start() {

@@ -1,0 +1,5 @@
+/** How the server uses the JVM: its heap limits and its threads. Depends on no other package. */
+@NullMarked
+package io.stave.server.runtime;
+
+import org.jspecify.annotations.NullMarked;
