@@ -8,16 +8,26 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import com.google.protobuf.ByteString;
 import io.grpc.Status.Code;
 import io.grpc.StatusRuntimeException;
+import io.stave.Durability;
 import io.stave.server.grpc.v1.PutRequest;
 import io.stave.server.grpc.v1.PutResponse;
 import io.stave.server.grpc.v1.WatchRequest;
 import io.stave.server.grpc.v1.WatchResponse;
+import io.stave.server.replica.local.LocalStore;
+import io.stave.server.run.FrontEnds;
 import io.stave.server.run.Server;
 import io.stave.server.run.TestServer;
+import io.stave.server.service.ChangedKeys;
+import io.stave.server.service.KeyValueService;
+import io.stave.server.util.Access;
+import java.io.IOException;
+import java.lang.reflect.InvocationHandler;
+import java.lang.reflect.Proxy;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Iterator;
 import java.util.List;
+import java.util.Map;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -46,6 +56,26 @@ class GrpcWatchTest {
             assertEquals(Code.UNAVAILABLE, end.getStatus().getCode());
             assertEquals("UNAVAILABLE", GrpcClient.trailer(end, "stave-error"));
         }
+    }
+
+    @Test
+    void messagesReportTheLagOfTheFeed() throws IOException {
+        try (LocalStore store = LocalStore.open(directory.resolve("store"), Durability.OS, Map.of());
+                FrontEnds server = new FrontEnds(lagging(store, 2_500), new Access(directory));
+                GrpcClient client = new GrpcClient(server.httpPort())) {
+            assertEquals(2_500, watch(client, "").next().getLagMillis());
+        }
+    }
+
+    /** A service whose feed lags, as on a node that is cut off from the leader. */
+    private static KeyValueService lagging(KeyValueService service, long millis) {
+        InvocationHandler handler =
+                (proxy, method, arguments) -> method.getName().equals("changes")
+                        ? service.changes((ChangedKeys.Query) arguments[0])
+                                .thenApply(page -> new ChangedKeys(page.changes(), page.cursor(), page.more(), millis))
+                        : method.invoke(service, arguments);
+        return (KeyValueService) Proxy.newProxyInstance(
+                KeyValueService.class.getClassLoader(), new Class<?>[] {KeyValueService.class}, handler);
     }
 
     @Test
