@@ -6,6 +6,7 @@ import io.micrometer.core.instrument.MeterRegistry;
 import io.netty.channel.Channel;
 import io.netty.handler.ipfilter.IpFilterRuleType;
 import io.netty.handler.ipfilter.IpSubnetFilterRule;
+import io.stave.server.runtime.HeapBudget;
 import io.stave.server.util.Memory;
 import io.stave.server.util.SparePlace;
 import io.vertx.core.Handler;
@@ -90,8 +91,7 @@ public final class Connections {
      */
     public void fit() {
         long most = Memory.connections();
-        String why =
-                "a heap of " + (Runtime.getRuntime().maxMemory() >> 20) + " MiB has no memory for more; raise -Xmx";
+        String why = "a heap of " + (HeapBudget.heap() >> 20) + " MiB has no memory for more; raise -Xmx";
         if (ManagementFactory.getOperatingSystemMXBean() instanceof UnixOperatingSystemMXBean system) {
             long handles = system.getMaxFileDescriptorCount();
             long open = system.getOpenFileDescriptorCount();

@@ -6,6 +6,7 @@ import com.sun.management.GarbageCollectionNotificationInfo;
 import com.sun.management.GcInfo;
 import io.netty.util.concurrent.EventExecutor;
 import io.stave.server.runtime.DaemonThreads;
+import io.stave.server.runtime.HeapBudget;
 import io.vertx.core.Vertx;
 import io.vertx.core.internal.VertxInternal;
 import java.io.FileDescriptor;
@@ -129,7 +130,7 @@ public final class MemoryGuard implements Runnable {
             MemoryUsage after = collection.getMemoryUsageAfterGc().get(pool.getName());
             used += after == null || pool.getType() != MemoryType.HEAP ? 0 : after.getUsed();
         }
-        return used > FULL * Runtime.getRuntime().maxMemory();
+        return used > FULL * HeapBudget.heap();
     }
 
     private void relieve() {

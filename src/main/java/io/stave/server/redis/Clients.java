@@ -1,5 +1,6 @@
 package io.stave.server.redis;
 
+import io.stave.server.runtime.HeapBudget;
 import io.stave.server.service.Namespace;
 import io.vertx.core.Vertx;
 import io.vertx.core.shareddata.Shareable;
@@ -16,8 +17,7 @@ public final class Clients implements Shareable {
     /** A scan can go on while fewer than so many others were begun or went on. */
     private static final int MOST_CURSORS = 10_000;
 
-    private static final long MOST_CURSOR_BYTES =
-            Math.min(16L << 20, Runtime.getRuntime().maxMemory() / 64);
+    private static final long MOST_CURSOR_BYTES = HeapBudget.SCAN_CURSORS.bytes();
 
     /** Some clients keep a cursor as a floating point number, which is exact up to 53 bits. */
     private static final int CURSOR_BITS = 52;

@@ -1,5 +1,6 @@
 package io.stave.server.redis;
 
+import io.stave.server.runtime.HeapBudget;
 import io.stave.server.service.Command;
 import io.stave.server.service.HashCommand;
 import io.stave.server.service.Value;
@@ -14,7 +15,7 @@ import java.util.ArrayDeque;
 final class Rewrites {
 
     /** How many values of the greatest length go together. */
-    static final int MOST = (int) Math.max(1, Math.min(64, Runtime.getRuntime().maxMemory() / 16 / Value.CHUNK_LENGTH));
+    static final int MOST = (int) Math.max(1, Math.min(64, HeapBudget.REWRITTEN_VALUES.bytes() / Value.CHUNK_LENGTH));
 
     private final Memory memory;
     private final ArrayDeque<WriteBatch> waiting = new ArrayDeque<>();

@@ -2,6 +2,7 @@ package io.stave.server.replica;
 
 import io.stave.BatchResult;
 import io.stave.Stave;
+import io.stave.server.runtime.HeapBudget;
 import io.stave.server.service.Command;
 import io.stave.server.service.Command.SetExpiry;
 import io.stave.server.service.Condition;
@@ -28,11 +29,9 @@ import org.jspecify.annotations.Nullable;
  */
 public final class Draft extends Round implements Procedure.Data {
 
-    private static final long MOST_READ =
-            Math.min(32L << 20, Runtime.getRuntime().maxMemory() / 16);
+    private static final long MOST_READ = HeapBudget.SCRIPT_READS.bytes();
 
-    private static final long MOST_WRITTEN =
-            Math.min(Round.MOST_WRITTEN, Runtime.getRuntime().maxMemory() / 16);
+    private static final long MOST_WRITTEN = Math.min(Round.MOST_WRITTEN, HeapBudget.SCRIPT_WRITES.bytes());
 
     /** The approximate size of the objects that are kept for a key that was read, or for a command that wrote. */
     private static final int ENTRY_OVERHEAD = 128;

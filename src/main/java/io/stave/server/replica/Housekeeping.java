@@ -1,8 +1,8 @@
 package io.stave.server.replica;
 
 import io.stave.StaveException;
-import io.stave.server.service.ServiceException;
 import io.stave.server.runtime.DaemonThreads;
+import io.stave.server.service.ServiceException;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
 import java.util.concurrent.Executors;

@@ -1,10 +1,11 @@
 package io.stave.server.replica;
 
+import io.stave.server.runtime.DaemonThreads;
+import io.stave.server.runtime.HeapBudget;
 import io.stave.server.service.Key;
 import io.stave.server.service.KeyValueService;
 import io.stave.server.service.Transaction;
 import io.stave.server.service.Transaction.Outcome;
-import io.stave.server.runtime.DaemonThreads;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
 import java.util.List;
@@ -25,8 +26,7 @@ public final class KeyWatch implements AutoCloseable {
     private static final Logger LOG = System.getLogger("io.stave");
 
     /** So much is remembered of keys that will expire, for all replicas together. */
-    private static final long MOST_BYTES =
-            Math.min(256L << 20, Runtime.getRuntime().maxMemory() / 16);
+    private static final long MOST_BYTES = HeapBudget.EXPIRING_KEYS.bytes();
 
     private static final long TICK_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
 

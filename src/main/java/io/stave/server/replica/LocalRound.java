@@ -3,6 +3,7 @@ package io.stave.server.replica;
 import io.stave.Batch;
 import io.stave.BatchResult;
 import io.stave.Stave;
+import io.stave.server.runtime.HeapBudget;
 import io.stave.server.service.Key;
 import io.stave.server.service.State.Write;
 import java.util.List;
@@ -14,12 +15,10 @@ import java.util.function.IntToLongFunction;
  */
 final class LocalRound extends Round {
 
-    private static final long MOST_READ =
-            Math.min(64L << 20, Runtime.getRuntime().maxMemory() / 16);
+    private static final long MOST_READ = HeapBudget.TRANSACTION_READS.bytes();
 
     /** All that is written is in memory. */
-    private static final long MOST_WRITTEN =
-            Math.min(Round.MOST_WRITTEN, Runtime.getRuntime().maxMemory() / 8);
+    private static final long MOST_WRITTEN = Math.min(Round.MOST_WRITTEN, HeapBudget.TRANSACTION_WRITES.bytes());
 
     private final long first;
 

@@ -11,6 +11,7 @@ import io.stave.WriteOptions;
 import io.stave.server.replica.codec.StoredForm;
 import io.stave.server.replica.feed.KeyChange;
 import io.stave.server.replica.feed.Readers;
+import io.stave.server.runtime.HeapBudget;
 import io.stave.server.service.Command;
 import io.stave.server.service.Condition;
 import io.stave.server.service.HandOff;
@@ -63,8 +64,7 @@ public final class ReplicaChanges {
     /** Between two marks, at the least. What lies behind one is read again by whoever begins there. */
     private static final long BETWEEN_MARKS_MILLIS = TimeUnit.MINUTES.toMillis(1);
 
-    private static final long MOST_BYTES =
-            Math.min(2L << 20, Runtime.getRuntime().maxMemory() / 256);
+    private static final long MOST_BYTES = HeapBudget.REPLICA_CHANGES.bytes();
 
     private static final long UNUSED_NANOS = TimeUnit.MINUTES.toNanos(10);
 

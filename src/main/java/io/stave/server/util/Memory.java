@@ -1,5 +1,6 @@
 package io.stave.server.util;
 
+import io.stave.server.runtime.HeapBudget;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
@@ -29,10 +30,8 @@ public final class Memory {
     /** About what the objects of an idle connection take, in bytes; with HTTP/2 and TLS more, but few are idle then. */
     private static final int CONNECTION = 6 << 10;
 
-    private static final int PART_OF_HEAP = 4;
-
-    /** Of each protocol; so both together have a quarter, as what they hold has. */
-    private static final int CONNECTIONS_PART_OF_HEAP = 8;
+    /** HTTP, which includes gRPC, and Redis. */
+    private static final int PROTOCOLS = 2;
 
     private static final int STRANGERS_PART = 4;
 
@@ -49,7 +48,7 @@ public final class Memory {
 
     /** A quarter of the heap. */
     public Memory() {
-        this(Runtime.getRuntime().maxMemory() / PART_OF_HEAP);
+        this(HeapBudget.REQUESTS.bytes());
     }
 
     /** So many bytes. */
@@ -59,7 +58,7 @@ public final class Memory {
 
     /** {@return how many connections each protocol can have with this heap} */
     public static int connections() {
-        long most = Runtime.getRuntime().maxMemory() / CONNECTIONS_PART_OF_HEAP / (CONNECTION + UNCOUNTED);
+        long most = HeapBudget.CONNECTIONS.bytes() / PROTOCOLS / (CONNECTION + UNCOUNTED);
         return (int) Math.min(Integer.MAX_VALUE, most);
     }
 

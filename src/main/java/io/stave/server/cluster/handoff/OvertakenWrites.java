@@ -1,5 +1,6 @@
 package io.stave.server.cluster.handoff;
 
+import io.stave.server.runtime.HeapBudget;
 import io.stave.server.cluster.node.HandOffStore.Item;
 import io.stave.server.cluster.route.LocalShard;
 import io.stave.server.service.Key;
@@ -17,7 +18,7 @@ import org.jspecify.annotations.Nullable;
 final class OvertakenWrites {
 
     /** The disk keeps far more than fits into the heap; beyond this, reads see what the replica has. */
-    private static final long MOST_BYTES = Runtime.getRuntime().maxMemory() / 16;
+    private static final long MOST_BYTES = HeapBudget.OVERTAKEN_WRITES.bytes();
 
     private static final int OVERHEAD = 1_024;
     private static final int PAUSE_MILLIS = 1_000;

@@ -1,5 +1,6 @@
 package io.stave.server.cluster.route;
 
+import io.stave.server.runtime.HeapBudget;
 import com.alipay.sofa.jraft.entity.PeerId;
 import com.alipay.sofa.jraft.util.Endpoint;
 import com.google.protobuf.ByteString;
@@ -52,7 +53,7 @@ public final class LeaderClient {
 
     /** Limit on the bytes of pending transactions; the same as the memory allowed for requests. */
     private static final long MAX_PENDING_BYTES =
-            Math.min(64L << 20, Runtime.getRuntime().maxMemory() / 4);
+            HeapBudget.PENDING_WRITES.bytes();
 
     private static final int OVERHEAD = 512;
 

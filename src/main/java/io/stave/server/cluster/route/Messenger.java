@@ -1,5 +1,6 @@
 package io.stave.server.cluster.route;
 
+import io.stave.server.runtime.HeapBudget;
 import com.alipay.sofa.jraft.util.Endpoint;
 import com.google.protobuf.ByteString;
 import io.stave.server.replica.codec.LengthPrefixed;
@@ -36,7 +37,7 @@ public final class Messenger {
 
     /** So many bytes may wait for a node; what is more is forgotten. */
     private static final long MOST_WAITING =
-            Math.min(32L << 20, Runtime.getRuntime().maxMemory() / 32);
+            HeapBudget.FORWARDED_MESSAGES.bytes();
 
     /** So many go together, beside the first message. */
     private static final int MOST_TOGETHER = 1 << 20;

@@ -1,5 +1,6 @@
 package io.stave.server.cluster.wire;
 
+import io.stave.server.runtime.HeapBudget;
 import com.alipay.sofa.jraft.entity.PeerId;
 import com.alipay.sofa.jraft.rpc.RpcRequests.AppendEntriesRequest;
 import com.alipay.sofa.jraft.util.Endpoint;
@@ -83,7 +84,7 @@ public final class Network implements AutoCloseable {
      * 64 MiB.
      */
     public static final int MOST_QUEUED =
-            (int) Math.max(8 << 20, Math.min(64 << 20, Runtime.getRuntime().maxMemory() / 16));
+            (int) HeapBudget.PEER_QUEUE.bytes();
 
     /** So many bytes may wait for a node; then nothing more is sent until half of them are gone. */
     private static final int MOST_WAITING = MOST_QUEUED / 2;

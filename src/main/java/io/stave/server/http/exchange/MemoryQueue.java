@@ -1,5 +1,6 @@
 package io.stave.server.http.exchange;
 
+import io.stave.server.runtime.HeapBudget;
 import io.vertx.core.Vertx;
 import java.util.ArrayList;
 import java.util.List;
@@ -14,16 +15,13 @@ public final class MemoryQueue {
     /** What of a body is in memory before its connection is no longer read. */
     private static final int BODY_BEGINNING = 128 << 10;
 
-    private static final int PART_OF_HEAP = 32;
-
     /** Those who got so many bytes have had their turn, and others have theirs. */
     private static final long TURN = 8 << 20;
 
     private static final int TURN_MILLIS = 1;
 
     /** So many may wait with the beginning of a body for which there is no memory either. */
-    private static final long MOST_UNPAID =
-            Math.max(4, Runtime.getRuntime().maxMemory() / PART_OF_HEAP / BODY_BEGINNING);
+    private static final long MOST_UNPAID = Math.max(4, HeapBudget.WAITING_BODIES.bytes() / BODY_BEGINNING);
 
     private record Waiting(Exchange exchange, long bytes, Runnable next, boolean paid, long until) {}
 

@@ -1,6 +1,7 @@
 package io.stave.server.redis.channels;
 
 import io.stave.server.redis.resp.Output;
+import io.stave.server.runtime.HeapBudget;
 import io.stave.server.service.Message;
 import io.stave.server.util.Memory.Share;
 import java.nio.ByteBuffer;
@@ -19,8 +20,7 @@ import org.jspecify.annotations.Nullable;
 public final class Subscriber implements AutoCloseable {
 
     /** How many bytes of messages may wait for a client. */
-    public static final long MOST_UNREAD =
-            Math.min(32L << 20, Runtime.getRuntime().maxMemory() / 32);
+    public static final long MOST_UNREAD = HeapBudget.UNREAD_MESSAGES.bytes();
 
     /** The approximate size of a subscription, without its name. */
     private static final int OVERHEAD = 100;

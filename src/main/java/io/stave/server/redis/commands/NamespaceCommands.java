@@ -12,6 +12,7 @@ import io.stave.server.redis.resp.Output;
 import io.stave.server.redis.resp.Parser;
 import io.stave.server.redis.resp.ReplyException;
 import io.stave.server.redis.resp.Words;
+import io.stave.server.runtime.HeapBudget;
 import io.stave.server.service.KeyValueService;
 import io.stave.server.service.KeyValueService.Item;
 import io.stave.server.service.KeyValueService.Page;
@@ -39,8 +40,7 @@ final class NamespaceCommands {
     private static final int MOST_SCANNED = 10_000;
 
     /** More than that KEYS does not return. */
-    private static final long MOST_KEY_BYTES =
-            Math.min(64L << 20, Runtime.getRuntime().maxMemory() / 16);
+    private static final long MOST_KEY_BYTES = HeapBudget.KEYS_REPLY.bytes();
 
     private static final int OVERHEAD = 32;
 

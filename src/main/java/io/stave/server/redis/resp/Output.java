@@ -1,5 +1,6 @@
 package io.stave.server.redis.resp;
 
+import io.stave.server.runtime.HeapBudget;
 import io.stave.server.service.Value;
 import io.stave.server.util.Memory;
 import java.nio.charset.StandardCharsets;
@@ -14,8 +15,7 @@ import org.jspecify.annotations.Nullable;
 public final class Output {
 
     private static final int USUAL_LENGTH = 128 << 10;
-    private static final long KEPT_LENGTH =
-            Math.min(4L << 20, Runtime.getRuntime().maxMemory() / 64);
+    private static final long KEPT_LENGTH = HeapBudget.REPLY_BUFFER.bytes();
     private static final int LONGEST = Integer.MAX_VALUE - 8;
     private static final int LONGEST_NUMBER = 20;
 

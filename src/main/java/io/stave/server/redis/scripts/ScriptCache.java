@@ -1,6 +1,7 @@
 package io.stave.server.redis.scripts;
 
 import io.stave.server.redis.lua.LuaString;
+import io.stave.server.runtime.HeapBudget;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.Locale;
@@ -10,8 +11,7 @@ import org.jspecify.annotations.Nullable;
 /** The scripts that this node knows, as they are run. The ones that were not used for longest make room for others. */
 final class ScriptCache {
 
-    private static final long MOST_BYTES =
-            Math.min(16L << 20, Runtime.getRuntime().maxMemory() / 64);
+    private static final long MOST_BYTES = HeapBudget.SCRIPT_CACHE.bytes();
 
     /** The size of a cached script, apart from its text and syntax tree. */
     private static final int OVERHEAD = 2_000;

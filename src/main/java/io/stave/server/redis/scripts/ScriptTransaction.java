@@ -5,6 +5,7 @@ import io.stave.server.redis.TransactionQueue.QueuedScript;
 import io.stave.server.replica.codec.LengthPrefixed;
 import io.stave.server.replica.codec.OutcomeCodec;
 import io.stave.server.replica.codec.TransactionForm;
+import io.stave.server.runtime.HeapBudget;
 import io.stave.server.service.Attempt;
 import io.stave.server.service.Command;
 import io.stave.server.service.Key;
@@ -48,8 +49,7 @@ public final class ScriptTransaction {
     private static final byte FORMAT = 2;
 
     /** The maximum size of all results together. */
-    private static final long MAX_RESULT_BYTES =
-            Math.min(32L << 20, Runtime.getRuntime().maxMemory() / 16);
+    private static final long MAX_RESULT_BYTES = HeapBudget.SCRIPT_RESULTS.bytes();
 
     private final Procedure.Data data;
     private final List<Result> results = new ArrayList<>();

@@ -8,6 +8,7 @@ import io.stave.server.redis.lua.StoppedException;
 import io.stave.server.redis.lua.Table;
 import io.stave.server.redis.resp.Output;
 import io.stave.server.redis.resp.ReplyException;
+import io.stave.server.runtime.HeapBudget;
 import io.stave.server.service.Namespace;
 import io.stave.server.service.Procedure;
 import io.stave.server.service.ServiceException;
@@ -25,7 +26,7 @@ public final class Scripts implements Procedure {
     private static final long MOST_MILLIS = 5_000;
 
     /** What one may hold in memory. */
-    static final long MOST_BYTES = Math.min(256L << 20, Runtime.getRuntime().maxMemory() / 16);
+    static final long MOST_BYTES = HeapBudget.SCRIPT_MEMORY.bytes();
 
     /** While others wait for its end. */
     private static final long HURRIED_MILLIS = 10;

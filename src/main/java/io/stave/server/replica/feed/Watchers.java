@@ -1,6 +1,7 @@
 package io.stave.server.replica.feed;
 
 import io.stave.ChangesLostException;
+import io.stave.server.runtime.HeapBudget;
 import io.stave.server.service.ChangedKeys;
 import io.stave.server.service.ChangedKeys.ChangedKey;
 import io.stave.server.service.ChangedKeys.Query;
@@ -36,8 +37,7 @@ public final class Watchers {
     private static final int MOST = 100_000;
 
     /** The maximum bytes of keys in a page, and of the recent changes that are kept in memory. */
-    public static final long MOST_BYTES =
-            Math.min(4L << 20, Runtime.getRuntime().maxMemory() / 64);
+    public static final long MOST_BYTES = HeapBudget.WATCHED_CHANGES.bytes();
 
     private static final long UNUSED_NANOS = TimeUnit.HOURS.toNanos(1);
 

@@ -6,6 +6,7 @@ import io.stave.StoreIOException;
 import io.stave.server.replica.KeyWatch;
 import io.stave.server.replica.LocalReplica;
 import io.stave.server.replica.Log;
+import io.stave.server.runtime.HeapBudget;
 import io.stave.server.service.ServiceException;
 import io.stave.server.service.ServiceException.Reason;
 import io.stave.server.service.Transaction;
@@ -33,10 +34,6 @@ final class LocalLog implements Log, WriteScheduler.Queue {
 
     /** What a waiting transaction takes beside its keys and values. */
     private static final int OVERHEAD = 256;
-
-    private static final long LEAST_WAITING_BYTES = 4L << 20;
-    private static final long MOST_WAITING_BYTES = 64L << 20;
-    private static final int PART_OF_HEAP = 8;
 
     private record Request(Transaction transaction, long bytes, CompletableFuture<Outcome> answer) {}
 
@@ -75,8 +72,7 @@ final class LocalLog implements Log, WriteScheduler.Queue {
         this.watch = watch;
         this.clock = clock;
         this.stopped = stopped;
-        long share = Runtime.getRuntime().maxMemory() / PART_OF_HEAP;
-        this.limit = Math.max(LEAST_WAITING_BYTES, Math.min(MOST_WAITING_BYTES, share));
+        this.limit = HeapBudget.WRITE_QUEUE.bytes();
         this.scheduler = new WriteScheduler(this, eventLoop);
         scheduler.start();
     }

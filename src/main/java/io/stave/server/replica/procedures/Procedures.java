@@ -3,6 +3,8 @@ package io.stave.server.replica.procedures;
 import io.stave.server.replica.AbstractReplica;
 import io.stave.server.replica.Draft;
 import io.stave.server.replica.procedures.Turns.Turn;
+import io.stave.server.runtime.DaemonThreads;
+import io.stave.server.runtime.HeapBudget;
 import io.stave.server.service.Key;
 import io.stave.server.service.Procedure;
 import io.stave.server.service.Procedure.Call;
@@ -10,7 +12,6 @@ import io.stave.server.service.ServiceException;
 import io.stave.server.service.ServiceException.Reason;
 import io.stave.server.service.Transaction;
 import io.stave.server.service.Transaction.Outcome;
-import io.stave.server.runtime.DaemonThreads;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
@@ -32,8 +33,7 @@ import org.jspecify.annotations.Nullable;
 public final class Procedures implements AutoCloseable {
 
     /** So many run at a time; fewer where there is no memory for what each of them holds. */
-    private static final int THREADS =
-            (int) Math.max(4, Math.min(16, Runtime.getRuntime().maxMemory() >> 24));
+    private static final int THREADS = (int) Math.max(4, Math.min(16, HeapBudget.heap() >> 24));
 
     private static final int MOST_WAITING = 10_000;
 

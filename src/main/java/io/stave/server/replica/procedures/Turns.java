@@ -1,5 +1,6 @@
 package io.stave.server.replica.procedures;
 
+import io.stave.server.runtime.HeapBudget;
 import io.stave.server.service.Command;
 import io.stave.server.service.Key;
 import io.stave.server.service.Procedure;
@@ -32,8 +33,7 @@ public final class Turns {
     /** Everybody has a part of this one, so that somebody can have all keys alone. */
     private static final Key EVERYTHING = Key.ofServers("everything");
 
-    private static final long MOST_WAITING =
-            Math.min(64L << 20, Runtime.getRuntime().maxMemory() / 16);
+    private static final long MOST_WAITING = HeapBudget.BLOCKED_WRITES.bytes();
 
     private static final int OVERHEAD = 512;
 
