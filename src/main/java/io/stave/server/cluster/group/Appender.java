@@ -4,7 +4,6 @@ import com.alipay.sofa.jraft.Node;
 import com.alipay.sofa.jraft.Status;
 import com.alipay.sofa.jraft.entity.Task;
 import io.stave.server.cluster.group.LogClock.Stamp;
-import io.stave.server.replica.Due;
 import io.stave.server.replica.Replica;
 import io.stave.server.replica.codec.TransactionForm;
 import io.stave.server.service.Attempt;
@@ -14,7 +13,6 @@ import io.stave.server.service.Transaction;
 import io.stave.server.service.Transaction.Outcome;
 import java.nio.ByteBuffer;
 import java.util.concurrent.CompletableFuture;
-import org.jspecify.annotations.Nullable;
 
 /** The leader's step of a write: checks it, stamps it with the log time and proposes it to the Raft group. */
 final class Appender {
@@ -25,12 +23,14 @@ final class Appender {
     private final Replica replica;
     private final Node raft;
     private final ReadIndex readIndex;
+    private final ExpirySync expiries;
 
     Appender(GroupContext context, Replica replica, Node raft, ReadIndex readIndex) {
         this.context = context;
         this.replica = replica;
         this.raft = raft;
         this.readIndex = readIndex;
+        this.expiries = new ExpirySync(context, change -> append(TransactionForm.encode(change), change));
     }
 
     /**
@@ -49,7 +49,7 @@ final class Appender {
         if (refusal != null) {
             return CompletableFuture.completedFuture(Attempt.failed(refusal));
         }
-        if (context.keepUpWithTimeOfDay(replica) && !context.node().clock().isKnown()) {
+        if (expiries.pinToWallClock(replica) && !context.node().clock().isKnown()) {
             return CompletableFuture.completedFuture(Attempt.retry());
         }
         Stamp stamp = context.clock().begin();
@@ -70,7 +70,7 @@ final class Appender {
         return applied.whenComplete((result, failure) -> context.clock().end(stamp))
                 .thenApply(result -> result.map(outcome -> {
                     if (hasExpiry && context.node().forms().has(Forms.LIFETIMES)) {
-                        remember(Due.remember(transaction, outcome, times), times);
+                        expiries.track(replica, transaction, outcome, times);
                     }
                     return replica.state().timeOfDay(outcome, transaction);
                 }));
@@ -123,25 +123,5 @@ final class Appender {
                 .exceptionallyCompose(failure -> attempts > 1 && raft.isLeader()
                         ? confirmLead(attempts - 1)
                         : CompletableFuture.failedFuture(failure));
-    }
-
-    /** Has the log remember which keys expire at a time of day. If that fails, they expire by the log's own time. */
-    private void remember(@Nullable Transaction due, Times times) {
-        if (due == null) {
-            return;
-        }
-        var unused = append(TransactionForm.encode(due), due).thenRun(() -> {
-            // The leader corrects all keys once when the time of day changes, and may have missed these records.
-            if (replica.state().behind() != times.behind()) {
-                var unusedToo = CompletableFuture.runAsync(
-                        () -> correct(due), context.node().workers());
-            }
-        });
-    }
-
-    private void correct(Transaction due) {
-        for (Transaction change : replica.correct(context.clock().millis(), due)) {
-            var unused = append(TransactionForm.encode(change), change);
-        }
     }
 }

@@ -2,7 +2,6 @@ package io.stave.server.cluster.group;
 
 import com.alipay.sofa.jraft.entity.PeerId;
 import io.stave.server.cluster.machine.Space;
-import io.stave.server.replica.Replica;
 import java.nio.file.Path;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.AtomicReference;
@@ -61,19 +60,6 @@ public record GroupContext(
         if (millis != 0 && leader.equals(leadership.leader())) {
             clock.heard(millis); // and not ahead of it, however long the answer took
         }
-    }
-
-    /**
-     * Has the log keep up with the time of day, if it must; returns whether it must. Nodes of the first release take
-     * one for the other: what expires in a log that is behind would be gone when one of them leads.
-     */
-    public boolean keepUpWithTimeOfDay(Replica replica) {
-        // A log that says it is behind has seen the last upgrade, which this node may have missed.
-        boolean must = node.forms().mayHaveFirstRelease() && replica.state().behind() == 0;
-        if (must && node.clock().isKnown()) {
-            clock.reach(node.clock().millis());
-        }
-        return must;
     }
 
     public void damaged(String what) {

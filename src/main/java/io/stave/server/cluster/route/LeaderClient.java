@@ -1,6 +1,5 @@
 package io.stave.server.cluster.route;
 
-import io.stave.server.runtime.HeapBudget;
 import com.alipay.sofa.jraft.entity.PeerId;
 import com.alipay.sofa.jraft.util.Endpoint;
 import com.google.protobuf.ByteString;
@@ -14,6 +13,7 @@ import io.stave.server.cluster.group.Proposal;
 import io.stave.server.cluster.machine.Machine;
 import io.stave.server.replica.codec.OutcomeCodec;
 import io.stave.server.replica.codec.TransactionForm;
+import io.stave.server.runtime.HeapBudget;
 import io.stave.server.service.Attempt;
 import io.stave.server.service.ServiceException;
 import io.stave.server.service.ServiceException.Reason;
@@ -52,8 +52,7 @@ public final class LeaderClient {
     private static final int MAX_ENTRY_BYTES = 4 << 20;
 
     /** Limit on the bytes of pending transactions; the same as the memory allowed for requests. */
-    private static final long MAX_PENDING_BYTES =
-            HeapBudget.PENDING_WRITES.bytes();
+    private static final long MAX_PENDING_BYTES = HeapBudget.PENDING_WRITES.bytes();
 
     private static final int OVERHEAD = 512;
 

@@ -3,12 +3,11 @@ package io.stave.server.cluster.route;
 import com.alipay.sofa.jraft.entity.PeerId;
 import io.stave.Stats;
 import io.stave.StaveException;
-import io.stave.server.cluster.group.ClusterClock;
 import io.stave.server.cluster.group.Contact;
+import io.stave.server.cluster.group.ExpirySync;
 import io.stave.server.cluster.group.GroupContext;
 import io.stave.server.cluster.group.Member;
 import io.stave.server.cluster.machine.Machine;
-import io.stave.server.replica.Due;
 import io.stave.server.replica.KeyWatch;
 import io.stave.server.replica.Replica;
 import io.stave.server.replica.procedures.Procedures;
@@ -23,11 +22,9 @@ import io.stave.server.service.Procedure;
 import io.stave.server.service.ServiceException;
 import io.stave.server.service.ServiceException.Reason;
 import io.stave.server.service.Slots;
-import io.stave.server.service.Times;
 import io.stave.server.service.Transaction;
 import io.stave.server.service.Transaction.Outcome;
 import io.stave.server.service.Value;
-import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
@@ -41,9 +38,6 @@ public final class LocalShard implements Shard, KeyWatch.Watched, AutoCloseable 
 
     /** Where nobody writes, the time of the log may stand still for so long before a list asks for it. */
     private static final long STALE_MILLIS = 1_000;
-
-    /** By so much the time of day may be wrong that the log has; clocks of nodes agree about as well. */
-    private static final long MOST_WRONG_MILLIS = 250;
 
     /** After so long without an answer a node says that it is not ready. A network that fails is noticed before. */
     private static final int UNREADY_MILLIS = 3_000;
@@ -60,18 +54,13 @@ public final class LocalShard implements Shard, KeyWatch.Watched, AutoCloseable 
     private final Supervisor supervisor;
     private final Turns turns = new Turns();
     private final Calls calls;
+    private final ExpirySync expiries;
 
     /** How much data the store had when somebody looked last. */
     private volatile long bytes;
 
     /** The slots that this replica had when it was left with nothing else; null if that was not yet. */
     private volatile @Nullable Slots cleaned;
-
-    /** How far the log was behind the time of day when keys last followed that; null if this node has not led since. */
-    private volatile @Nullable Long followed;
-
-    /** Behind which record the keys are that have not followed it yet; null if all have. */
-    private volatile byte @Nullable [] corrected;
 
     /** For the thread of the {@link KeyWatch}: the last entry that was to let keys expire. */
     private CompletableFuture<?> ticking = CompletableFuture.completedFuture(null);
@@ -100,6 +89,7 @@ public final class LocalShard implements Shard, KeyWatch.Watched, AutoCloseable 
         this.service = new LeaderService(this::trusted, freshness, turns);
         this.toLeader = new LeaderClient(client, context.node(), () -> trusted().leader(), service);
         this.supervisor = new Supervisor(context, starter, toLeader::execute, disconnect);
+        this.expiries = new ExpirySync(context, toLeader::execute);
         this.calls = new Calls(client, () -> member().leader());
         lookForMembership();
     }
@@ -418,54 +408,15 @@ public final class LocalShard implements Shard, KeyWatch.Watched, AutoCloseable 
             // The engine may notice only at the next entry that the new node has all.
             var unused = toLeader.execute(TIME);
         }
-        if (!context.keepUpWithTimeOfDay(replica())) {
-            agreeOnTimeOfDay();
-        }
+        expiries.updateOffset(member());
         if (isMember && !member().hasFailed()) {
             freshness.checkLag(context.number() == GroupContext.HOME);
         }
     }
 
-    /** Has the log say how far its time is behind that of most nodes, if this one leads and it says something else. */
-    private void agreeOnTimeOfDay() {
-        ClusterClock clock = context.node().clock();
-        if (leads() && clock.isKnown() && !isRight(replica().state().behind())) {
-            byte[] record = ByteBuffer.allocate(Long.BYTES).putLong(behind()).array();
-            var unused = toLeader.execute(Transaction.of(new Command.Put(Times.BEHIND, record)));
-        }
-    }
-
-    private long behind() {
-        return context.node().clock().millis() - context.clock().millis();
-    }
-
-    private boolean isRight(long behind) {
-        return Math.abs(behind() - behind) <= MOST_WRONG_MILLIS;
-    }
-
-    /** Has keys follow the time of day, if this node leads and has not done that since it was corrected. */
-    private void followTimeOfDay() {
-        Member member = member();
-        long behind = member.replica().state().behind();
-        if (!member.leads()) {
-            followed = null;
-            return;
-        }
-        if (followed == null || followed != behind) {
-            followed = behind;
-            corrected = Due.beginning();
-        }
-        byte[] after = corrected;
-        if (after != null) {
-            Due.Corrections next = member.replica().correct(context.clock().millis(), after);
-            next.changes().forEach(toLeader::execute);
-            corrected = next.last();
-        }
-    }
-
     private void recount() {
         try {
-            followTimeOfDay();
+            expiries.correctNextBatch(member());
             replica().recount();
         } catch (StaveException | ServiceException e) {
             // The store is being opened again, and counts then.

@@ -1,9 +1,9 @@
 package io.stave.server.cluster.route;
 
-import io.stave.server.runtime.HeapBudget;
 import com.alipay.sofa.jraft.util.Endpoint;
 import com.google.protobuf.ByteString;
 import io.stave.server.replica.codec.LengthPrefixed;
+import io.stave.server.runtime.HeapBudget;
 import io.stave.server.service.Message;
 import io.stave.server.service.Namespace;
 import java.io.ByteArrayOutputStream;
@@ -36,8 +36,7 @@ public final class Messenger {
     private static final int SHARDED = 2;
 
     /** So many bytes may wait for a node; what is more is forgotten. */
-    private static final long MOST_WAITING =
-            HeapBudget.FORWARDED_MESSAGES.bytes();
+    private static final long MOST_WAITING = HeapBudget.FORWARDED_MESSAGES.bytes();
 
     /** So many go together, beside the first message. */
     private static final int MOST_TOGETHER = 1 << 20;

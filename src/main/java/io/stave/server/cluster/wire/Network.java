@@ -1,6 +1,5 @@
 package io.stave.server.cluster.wire;
 
-import io.stave.server.runtime.HeapBudget;
 import com.alipay.sofa.jraft.entity.PeerId;
 import com.alipay.sofa.jraft.rpc.RpcRequests.AppendEntriesRequest;
 import com.alipay.sofa.jraft.util.Endpoint;
@@ -33,6 +32,7 @@ import io.netty.util.HashedWheelTimer;
 import io.netty.util.concurrent.DefaultThreadFactory;
 import io.netty.util.concurrent.GlobalEventExecutor;
 import io.stave.server.cluster.node.PeerMemory;
+import io.stave.server.runtime.HeapBudget;
 import java.io.IOException;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
@@ -83,8 +83,7 @@ public final class Network implements AutoCloseable {
      * So many bytes a queue may hold: a sixteenth of the heap, but two of the longest entries of the log, and at most
      * 64 MiB.
      */
-    public static final int MOST_QUEUED =
-            (int) HeapBudget.PEER_QUEUE.bytes();
+    public static final int MOST_QUEUED = (int) HeapBudget.PEER_QUEUE.bytes();
 
     /** So many bytes may wait for a node; then nothing more is sent until half of them are gone. */
     private static final int MOST_WAITING = MOST_QUEUED / 2;

@@ -87,8 +87,11 @@ final class GrpcWatch {
      */
     private static List<WatchResponse> split(ChangedKeys page, @Nullable String after) {
         String previous = after == null ? "" : after;
-        WatchResponse partial =
-                WatchResponse.newBuilder().setCursor(previous).setMore(true).setLagMillis(page.lagMillis()).build();
+        WatchResponse partial = WatchResponse.newBuilder()
+                .setCursor(previous)
+                .setMore(true)
+                .setLagMillis(page.lagMillis())
+                .build();
         int overhead = partial.getSerializedSize()
                 + CodedOutputStream.computeStringSize(WatchResponse.CURSOR_FIELD_NUMBER, page.cursor());
         List<WatchResponse> messages = new ArrayList<>();
