@@ -21,7 +21,6 @@ import java.security.cert.X509Certificate;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
-import java.util.concurrent.CompletableFuture;
 import javax.net.ssl.X509KeyManager;
 import org.jspecify.annotations.Nullable;
 
@@ -69,11 +68,6 @@ final class Certificates {
 
     PemKeyCertOptions options() {
         return pair.options;
-    }
-
-    /** Has Java load what TLS takes; completes when it has. */
-    CompletableFuture<@Nullable Void> prepare() {
-        return Handshake.begin(pair.options, pair.own);
     }
 
     ServerSSLOptions sslOptions() {

@@ -55,7 +55,6 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
-import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.Executor;
@@ -122,13 +121,9 @@ public final class Server implements AutoCloseable {
             throw new StartException(e.getMessage(), e);
         }
         Exposure.check(settings, access);
-        CompletableFuture<@Nullable Void> tls =
-                certificates == null ? CompletableFuture.completedFuture(null) : certificates.prepare();
         KeyValueService service = open(settings);
         try {
-            Server server = new Server(settings, service, access, certificates);
-            tls.join();
-            return server;
+            return new Server(settings, service, access, certificates);
         } catch (RuntimeException e) {
             service.close();
             throw e;

@@ -6,7 +6,6 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.vertx.core.buffer.Buffer;
 import io.vertx.core.net.PemKeyCertOptions;
 import java.io.IOException;
 import java.io.InputStream;
@@ -66,16 +65,6 @@ class TlsTest {
         copy("second.key", key, 1_000);
         StartException refusal = assertThrows(StartException.class, () -> Server.start(settings(certificate)));
         assertTrue(refusal.getMessage().contains("the key belongs to another certificate"), refusal.getMessage());
-    }
-
-    /** Else the first client would wait until Java has loaded what the rest takes. */
-    @Test
-    void handshakeBeforeTheFirstClientComesToItsEnd() throws Exception {
-        use("first", 1_000);
-        PemKeyCertOptions pair = new PemKeyCertOptions()
-                .addCertValue(Buffer.buffer(Files.readAllBytes(certificate)))
-                .addKeyValue(Buffer.buffer(Files.readAllBytes(key)));
-        assertTrue(Handshake.run(pair, (X509Certificate) read("first.pem")));
     }
 
     @Test
