@@ -5,24 +5,24 @@ import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A part of a store with keys of its own: {@link Stave#space} gives it. Two spaces never see each other's keys.
+ * A named part of a store with its own keys, obtained from {@link Stave#space}. Key spaces never see each other's keys.
  *
  * <pre>{@code
  * KeySpace sessions = store.space("sessions");
  * sessions.put(id, session, WriteOptions.defaults().timeToLive(Duration.ofHours(1)));
  * }</pre>
  *
- * <p>In the store a key of a space is the name in UTF-8, a zero byte, and the key. {@link #key} makes it, for all that
- * a store can do and this class has no method for:
+ * <p>A key is stored as the name in UTF-8, a zero byte, and the key itself. {@link #key} builds that store key, for
+ * operations that this class does not offer:
  *
  * <pre>{@code
- * store.increment(visits.key(user), 1);
- * store.apply(new Batch().put(orders.key(id), order).delete(carts.key(user)));    // over several spaces at once
+ * store.setExpiry(sessions.key(id), tomorrow);
+ * store.apply(new Batch().put(orders.key(id), order).delete(carts.key(user)));    // spans two key spaces
  * }</pre>
  *
- * <p>Keys may be empty here, and are shorter than {@value Stave#MAX_KEY_LENGTH} bytes by the name and the zero.
- * Besides, methods do what those of {@link Stave} do, and throw what those throw. A space exists by its keys alone:
- * nothing has to be created or closed. It is immutable and may be used by any number of threads.
+ * <p>Keys may be empty, and the name and zero byte count toward the limit of {@value Stave#MAX_KEY_LENGTH} bytes.
+ * Otherwise methods behave, and throw, like those of {@link Stave}. A key space need not be created or closed.
+ * Instances are immutable and thread-safe.
  *
  * @since 0.2
  */
@@ -106,6 +106,63 @@ public final class KeySpace {
     /** Removes a key and its value: {@link #delete(byte[], WriteOptions)} with the store's options. */
     public long delete(byte[] key) {
         return delete(key, WriteOptions.defaults());
+    }
+
+    /**
+     * Replaces a value atomically, as {@link Stave#update(byte[], UnaryOperator, WriteOptions)} does.
+     *
+     * @param key the key
+     * @param function maps the value, or null if the key is absent, to the new value, or to null to remove the key. May
+     *     be called more than once
+     * @param options the options of the write
+     * @return the new value, or null if the key is now absent
+     * @since 0.4
+     */
+    public byte @Nullable [] update(byte[] key, UnaryOperator<byte @Nullable []> function, WriteOptions options) {
+        return store.update(key(key), function, options);
+    }
+
+    /**
+     * Replaces a value atomically and keeps its expiry, as {@link Stave#update(byte[], UnaryOperator)} does.
+     *
+     * @since 0.4
+     */
+    public byte @Nullable [] update(byte[] key, UnaryOperator<byte @Nullable []> function) {
+        return store.update(key(key), function);
+    }
+
+    /**
+     * Adds to a counter atomically, as {@link Stave#increment(byte[], long, WriteOptions)} does.
+     *
+     * @param key the key; an absent one counts as 0
+     * @param by the amount to add; may be negative
+     * @param options the options of the write
+     * @return the sum
+     * @since 0.4
+     */
+    public long increment(byte[] key, long by, WriteOptions options) {
+        return store.increment(key(key), by, options);
+    }
+
+    /**
+     * Adds to a counter atomically and keeps its expiry, as {@link Stave#increment(byte[], long)} does.
+     *
+     * @since 0.4
+     */
+    public long increment(byte[] key, long by) {
+        return store.increment(key(key), by);
+    }
+
+    /**
+     * Returns the changes of this key space, as {@link StaveReader#changes} does. Their keys are relative to the space,
+     * except in {@link ValueTooLargeException#change()}, which has the store key for {@link StaveReader#openReader}.
+     *
+     * @param prefix what the keys begin with; empty for all
+     * @return the changes, to be followed from a version or token
+     * @since 0.4
+     */
+    public Changes changes(byte[] prefix) {
+        return new KeySpaceChanges(this, store.changes(key(prefix)));
     }
 
     /**
@@ -197,7 +254,13 @@ public final class KeySpace {
         return end;
     }
 
-    private byte[] own(byte[] whole) {
+    @SuppressWarnings("ReferenceEquality")
+    boolean belongsTo(Stave other) {
+        return store == other;
+    }
+
+    /** Removes the name of this space from a store key. */
+    byte[] own(byte[] whole) {
         return prefix.length == 0 ? whole : Arrays.copyOfRange(whole, prefix.length, whole.length);
     }
 
@@ -225,43 +288,12 @@ public final class KeySpace {
 
         @Override
         public Cursor<byte[]> keys() {
-            return new PartCursor<>(range.keys(), KeySpace.this::own);
+            return new MappedCursor<>(range.keys(), KeySpace.this::own, KeySpace.this::own);
         }
 
         @Override
         public Cursor<Entry> entries() {
-            return new PartCursor<>(range.entries(), KeySpace.this::own);
-        }
-    }
-
-    private final class PartCursor<T> implements Range.Cursor<T> {
-        private final Range.Cursor<T> cursor;
-        private final UnaryOperator<T> own;
-
-        PartCursor(Range.Cursor<T> cursor, UnaryOperator<T> own) {
-            this.cursor = cursor;
-            this.own = own;
-        }
-
-        @Override
-        public boolean hasNext() {
-            return cursor.hasNext();
-        }
-
-        @Override
-        public T next() {
-            return own.apply(cursor.next());
-        }
-
-        @Override
-        public byte @Nullable [] skipDamage() {
-            byte[] skipped = cursor.skipDamage();
-            return skipped == null ? null : own(skipped);
-        }
-
-        @Override
-        public void close() {
-            cursor.close();
+            return new MappedCursor<>(range.entries(), KeySpace.this::own, KeySpace.this::own);
         }
     }
 }

@@ -2,6 +2,7 @@ package io.stave;
 
 import java.util.Objects;
 import java.util.concurrent.ConcurrentMap;
+import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -23,12 +24,14 @@ import org.jspecify.annotations.Nullable;
  */
 public final class TypedStave<K, V> {
 
+    private final Stave store;
     private final KeySpace space;
     private final Codec<K> keys;
     private final Codec<V> values;
     private final ConcurrentMap<K, V> map;
 
     TypedStave(Stave store, KeySpace space, Codec<K> keys, Codec<V> values) {
+        this.store = store;
         this.space = space;
         this.keys = Codecs.withoutNull(Objects.requireNonNull(keys, "keys"));
         this.values = Codecs.withoutNull(Objects.requireNonNull(values, "values"));
@@ -37,8 +40,18 @@ public final class TypedStave<K, V> {
 
     /** {@return the value of a key, or null if the key is absent} */
     public @Nullable V get(K key) {
-        byte[] value = space.get(keys.encode(key));
-        return value == null ? null : values.decode(value);
+        return decodeValue(space.get(keys.encode(key)));
+    }
+
+    /**
+     * {@return the value of a key with its version and expiry, or null if the key is absent}
+     *
+     * @param key the key
+     * @since 0.4
+     */
+    public @Nullable TypedEntry<K, V> getEntry(K key) {
+        Entry entry = space.getEntry(keys.encode(key));
+        return entry == null ? null : decode(entry);
     }
 
     /**
@@ -64,6 +77,130 @@ public final class TypedStave<K, V> {
     }
 
     /**
+     * Removes a key if it has the expected version, as {@link Stave#delete(byte[], long)} does.
+     *
+     * @param key the key
+     * @param expectedVersion the version of the value to remove
+     * @return the version of this write, or {@link Stave#NO_VERSION} if the key was absent or had another version
+     * @since 0.4
+     */
+    public long delete(K key, long expectedVersion) {
+        return store.delete(space.key(keys.encode(key)), expectedVersion);
+    }
+
+    /**
+     * Sets the value of a key if it has the expected version, as {@link Stave#compareAndSet(byte[], long, byte[],
+     * WriteOptions)} does.
+     *
+     * @param key the key
+     * @param expectedVersion the version of the value to replace, or {@link Stave#NO_VERSION} if the key must be absent
+     * @param value the value
+     * @param options the options of the write
+     * @return the version of this write, or {@link Stave#NO_VERSION} if it was not applied
+     * @since 0.4
+     */
+    public long compareAndSet(K key, long expectedVersion, V value, WriteOptions options) {
+        return store.compareAndSet(space.key(keys.encode(key)), expectedVersion, values.encode(value), options);
+    }
+
+    /**
+     * {@link #compareAndSet(Object, long, Object, WriteOptions)} with the store's options. The new value never expires.
+     *
+     * @since 0.4
+     */
+    public long compareAndSet(K key, long expectedVersion, V value) {
+        return compareAndSet(key, expectedVersion, value, WriteOptions.defaults());
+    }
+
+    /**
+     * Replaces a value atomically, as {@link Stave#update(byte[], UnaryOperator, WriteOptions)} does.
+     *
+     * @param key the key
+     * @param function maps the value, or null if the key is absent, to the new value, or to null to remove the key. May
+     *     be called more than once
+     * @param options the options of the write
+     * @return the new value, or null if the key is now absent
+     * @since 0.4
+     */
+    public @Nullable V update(K key, UnaryOperator<@Nullable V> function, WriteOptions options) {
+        return decodeValue(space.update(
+                keys.encode(key),
+                current -> {
+                    V next = function.apply(decodeValue(current));
+                    return next == null ? null : values.encode(next);
+                },
+                options));
+    }
+
+    /**
+     * Replaces a value atomically and keeps its expiry, as {@link Stave#update(byte[], UnaryOperator)} does.
+     *
+     * @since 0.4
+     */
+    public @Nullable V update(K key, UnaryOperator<@Nullable V> function) {
+        return update(key, function, WriteOptions.defaults().keepExpiry(true));
+    }
+
+    /**
+     * Returns the keys between two bounds, in the order of their encoded bytes. That is the order of the keys
+     * themselves only if the codec preserves it; see {@link TypedRange}.
+     *
+     * @param from the lower bound, inclusive; null for none
+     * @param to the upper bound, exclusive; null for none
+     * @return the range, which is empty unless {@code from} sorts before {@code to}
+     * @since 0.4
+     */
+    public TypedRange<K, V> range(@Nullable K from, @Nullable K to) {
+        return new TypedRange<>(
+                this, space.range(from == null ? null : keys.encode(from), to == null ? null : keys.encode(to)));
+    }
+
+    /**
+     * Returns the keys whose encoding begins with the encoding of {@code prefix}. This suits {@link Codec#STRING} and
+     * {@link Codec#BYTES}. With a fixed-length or delimited encoding, such as {@link Codec#LONG} or JSON, a key is a
+     * prefix only of itself: use {@link #prefix(Object, Codec)} or {@link #range}.
+     *
+     * @param prefix what the keys begin with
+     * @return the range
+     * @since 0.4
+     */
+    public TypedRange<K, V> prefix(K prefix) {
+        return prefix(prefix, keys);
+    }
+
+    /**
+     * Returns the composite keys that begin with one component, such as all orders of a customer.
+     *
+     * @param prefix the leading component of the keys
+     * @param codec encodes that component exactly as the key codec does
+     * @param <P> the type of the component
+     * @return the range
+     * @since 0.4
+     */
+    public <P> TypedRange<K, V> prefix(P prefix, Codec<P> codec) {
+        return new TypedRange<>(this, space.prefix(Codecs.withoutNull(codec).encode(prefix)));
+    }
+
+    /**
+     * {@return the changes of all keys, as {@link KeySpace#changes} returns them}
+     *
+     * @since 0.4
+     */
+    public TypedChanges<K, V> changes() {
+        return new TypedChanges<>(this, space.changes(new byte[0]));
+    }
+
+    /**
+     * {@return the changes of the keys that {@link #prefix(Object)} matches}
+     *
+     * @param prefix what the keys begin with
+     * @since 0.4
+     */
+    public TypedChanges<K, V> changes(K prefix) {
+        return new TypedChanges<>(this, space.changes(keys.encode(prefix)));
+    }
+
+    /**
      * Shows keys and values as a map, which writes through: all that is put into it is in the store when the call
      * returns, as durable as {@link Options#durability()} says. Nothing is null.
      *
@@ -86,5 +223,27 @@ public final class TypedStave<K, V> {
      */
     public ConcurrentMap<K, V> asMap() {
         return map;
+    }
+
+    KeySpace space() {
+        return space;
+    }
+
+    Codec<K> keys() {
+        return keys;
+    }
+
+    Codec<V> values() {
+        return values;
+    }
+
+    TypedEntry<K, V> decode(Entry entry) {
+        return new TypedEntry<>(
+                keys.decode(entry.key()), values.decode(entry.value()), entry.version(), entry.expiry());
+    }
+
+    @Nullable
+    V decodeValue(byte @Nullable [] value) {
+        return value == null ? null : values.decode(value);
     }
 }
