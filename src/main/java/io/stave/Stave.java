@@ -11,6 +11,7 @@ import java.util.Collection;
 import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Function;
 import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
@@ -517,6 +518,36 @@ public interface Stave extends StaveReader {
     /** Applies a batch: {@link #apply(Batch, WriteOptions)} with the store's options. */
     default BatchResult apply(Batch batch) {
         return apply(batch, WriteOptions.defaults());
+    }
+
+    // -------------------------------------------------------------------------------------------- transactions
+
+    /**
+     * Runs a function that reads and writes several keys, and commits its writes atomically if nothing that it read has
+     * changed. Otherwise runs it again. {@link Transaction} has an example and the guarantees.
+     *
+     * @param function runs on this thread, possibly several times, and should be short and free of side effects. If it
+     *     throws although its reads were consistent, nothing is written and the exception reaches the caller
+     * @param options the durability of the commit
+     * @param <R> the type of the result
+     * @return what the function returned in the attempt that committed; may be null
+     * @throws TransactionConflictException if {@value Transaction#MAX_ATTEMPTS} attempts conflicted
+     * @throws IllegalArgumentException if {@code options} concern expiry, which each put chooses for itself, or the
+     *     transaction exceeds {@value #MAX_BATCH_BYTES} bytes
+     * @throws IllegalStateException if this thread is already running a transaction, on any store
+     * @since 0.4
+     */
+    default <R extends @Nullable Object> R transaction(Function<Transaction, R> function, WriteOptions options) {
+        return TransactionRunner.run(this, function, options);
+    }
+
+    /**
+     * Runs a transaction: {@link #transaction(Function, WriteOptions)} with the store's durability.
+     *
+     * @since 0.4
+     */
+    default <R extends @Nullable Object> R transaction(Function<Transaction, R> function) {
+        return transaction(function, WriteOptions.defaults());
     }
 
     // ------------------------------------------------------------------------------------- asynchronous writes

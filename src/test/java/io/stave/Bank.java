@@ -1,0 +1,68 @@
+package io.stave;
+
+import java.util.concurrent.ThreadLocalRandom;
+
+/** A workload of transfers between accounts. Each transfer also counts itself, in a second key space. */
+public final class Bank {
+    public static final int THREADS = 16;
+    public static final long TOTAL = 1000;
+
+    private final Stave store;
+    private final int accounts;
+    private final TypedStave<Integer, Long> balances;
+    private final TypedStave<Integer, Long> transfers;
+
+    public Bank(Stave store, int accounts) {
+        this.store = store;
+        this.accounts = accounts;
+        this.balances = store.space("balances").typed(Codec.INTEGER, Codec.LONG);
+        this.transfers = store.space("transfers").typed(Codec.INTEGER, Codec.LONG);
+    }
+
+    /** Puts all money into the first account. */
+    public Bank fund() {
+        balances.put(0, TOTAL);
+        return this;
+    }
+
+    /** Moves a random amount and returns the thread's number of transfers. Empty accounts are deleted. */
+    public long transfer(int thread) {
+        ThreadLocalRandom random = ThreadLocalRandom.current();
+        int from = random.nextInt(accounts);
+        int to = random.nextInt(accounts);
+        long wanted = random.nextLong(1, TOTAL);
+        return store.transaction(tx -> {
+            long amount = Math.min(wanted, tx.getOrDefault(balances, from, 0L));
+            add(tx, from, -amount);
+            add(tx, to, amount);
+            long count = tx.getOrDefault(transfers, thread, 0L) + 1;
+            tx.put(transfers, thread, count);
+            return count;
+        });
+    }
+
+    private void add(Transaction tx, int account, long amount) {
+        long balance = tx.getOrDefault(balances, account, 0L) + amount;
+        if (balance == 0) {
+            tx.delete(balances, account);
+        } else {
+            tx.put(balances, account, balance);
+        }
+    }
+
+    /** Sums the balances in a read-only transaction. */
+    public long total() {
+        return store.transaction(tx -> {
+            long total = 0;
+            for (int account = 0; account < accounts; account++) {
+                total += tx.getOrDefault(balances, account, 0L);
+            }
+            return total;
+        });
+    }
+
+    /** Returns how many transfers a thread has committed. */
+    public long transfers(int thread) {
+        return transfers.asMap().getOrDefault(thread, 0L);
+    }
+}

@@ -1,0 +1,313 @@
+package io.stave;
+
+import static org.junit.jupiter.api.Assertions.assertArrayEquals;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertNull;
+import static org.junit.jupiter.api.Assertions.assertSame;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.stave.engine.Engine;
+import io.stave.engine.io.CrashState;
+import io.stave.engine.io.SimulatedDirectory;
+import io.stave.engine.support.Background;
+import io.stave.engine.support.TestClock;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Consumer;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+
+/** Conflicts are produced by writing to the store directly from inside the function. */
+class TransactionTest {
+
+    private static final long NOW = 1_000_000;
+    private static final byte[] KEY = {1};
+    private static final WriteOptions SECOND = WriteOptions.defaults().timeToLive(Duration.ofSeconds(1));
+
+    private final TestClock clock = new TestClock(NOW);
+    private final SimulatedDirectory disk = new SimulatedDirectory();
+    private final Options options = Options.defaults()
+            .clock(clock)
+            .durability(Durability.OS)
+            .blobThreshold(1000)
+            .blobChunkLength(512);
+    private final Stave store = Engine.open(disk, options, false);
+    private final KeySpace space = store.space("raw");
+    private final TypedStave<String, Long> numbers = store.space("numbers").typed(Codec.STRING, Codec.LONG);
+    private final AtomicInteger attempts = new AtomicInteger();
+
+    @AfterEach
+    void close() {
+        store.close();
+    }
+
+    private void run(Consumer<Transaction> body) {
+        store.transaction(tx -> {
+            attempts.incrementAndGet();
+            body.accept(tx);
+            return null;
+        });
+    }
+
+    private void inFirstAttempt(Runnable action) {
+        if (attempts.get() == 1) {
+            action.run();
+        }
+    }
+
+    /** Reads two keys whose sum is always 10, and in the first attempt sees 11. */
+    private long tornSum(Transaction tx) {
+        long a = tx.getOrDefault(numbers, "a", 10L);
+        inFirstAttempt(() -> numbers.asMap().putAll(Map.of("a", 9L, "b", 1L)));
+        return a + tx.getOrDefault(numbers, "b", 0L);
+    }
+
+    @Test
+    void writesAreVisibleInsideAtOnceAndOutsideAfterTheCommit() {
+        numbers.put("old", 1L);
+        run(tx -> {
+            tx.put(KEY, new byte[] {2});
+            tx.put(space, KEY, new byte[] {3});
+            tx.put(numbers, "new", 4L);
+            tx.delete(numbers, "old");
+            assertArrayEquals(new byte[] {2}, tx.get(KEY));
+            assertArrayEquals(new byte[] {3}, tx.get(space.key(KEY)));
+            assertEquals(4L, tx.get(numbers, "new"));
+            assertNull(tx.get(numbers, "old"));
+            assertNull(store.get(KEY));
+            assertEquals(Map.of("old", 1L), numbers.asMap());
+        });
+        assertArrayEquals(new byte[] {2}, store.get(KEY));
+        assertArrayEquals(new byte[] {3}, space.get(KEY));
+        assertEquals(Map.of("new", 4L), numbers.asMap());
+
+        run(tx -> tx.delete(space, KEY));
+        assertNull(space.get(KEY));
+    }
+
+    @Test
+    void readsAreRepeatableAndAChangedKeyDiscardsTheAttempt() {
+        numbers.put("a", 1L);
+        run(tx -> {
+            long seen = tx.get(numbers, "a");
+            inFirstAttempt(() -> numbers.put("a", 2L));
+            assertEquals(seen, tx.get(numbers, "a"));
+            tx.put(numbers, "saw " + seen, seen);
+        });
+        assertEquals(Map.of("a", 2L, "saw 2", 2L), numbers.asMap());
+    }
+
+    @Test
+    void creatingAKeyThatWasReadAsAbsentIsAConflict() {
+        run(tx -> {
+            long seen = tx.getOrDefault(numbers, "a", 0L);
+            inFirstAttempt(() -> numbers.put("a", 5L));
+            tx.put(numbers, "copy", seen);
+        });
+        assertEquals(5L, numbers.get("copy"));
+    }
+
+    @Test
+    void keyThatIsAbsentAgainAndBlindWritesAreNoConflict() {
+        run(tx -> {
+            assertNull(tx.get(numbers, "a"));
+            tx.put(numbers, "blind", 1L);
+            numbers.put("a", 5L);
+            numbers.delete("a");
+            numbers.put("blind", 2L);
+        });
+        assertEquals(1, attempts.get());
+        assertEquals(Map.of("blind", 1L), numbers.asMap());
+    }
+
+    @Test
+    void readOnlyTransactionNeverReturnsAnInconsistentResult() {
+        long sum = store.transaction(tx -> {
+            attempts.incrementAndGet();
+            return tornSum(tx);
+        });
+        assertEquals(10, sum);
+        assertEquals(2, attempts.get());
+    }
+
+    @Test
+    void exceptionAfterInconsistentReadsIsRetried() {
+        run(tx -> tx.put(numbers, "quotient", 1 / (11 - tornSum(tx))));
+        assertEquals(1L, numbers.get("quotient"));
+        assertEquals(2, attempts.get());
+    }
+
+    @Test
+    void assertionErrorAfterInconsistentReadsIsRetried() {
+        run(tx -> assertEquals(10, tornSum(tx)));
+        assertEquals(2, attempts.get());
+    }
+
+    @Test
+    void exceptionAfterConsistentReadsPropagatesAndWritesNothing() {
+        RuntimeException failure = new RuntimeException("insufficient funds");
+        Consumer<Transaction> body = tx -> {
+            tx.put(numbers, "c", tx.getOrDefault(numbers, "a", 0L) + tx.getOrDefault(numbers, "b", 0L));
+            throw failure;
+        };
+        assertSame(failure, assertThrows(RuntimeException.class, () -> run(body)));
+        assertEquals(1, attempts.get());
+        assertEquals(Map.of(), numbers.asMap());
+    }
+
+    @Test
+    void givesUpAfterTheStatedNumberOfAttempts() {
+        Consumer<Transaction> body = tx -> {
+            tx.put(numbers, "b", tx.getOrDefault(numbers, "a", 0L));
+            numbers.put("a", 1L);
+        };
+        assertThrows(TransactionConflictException.class, () -> run(body));
+        assertEquals(Transaction.MAX_ATTEMPTS, attempts.get());
+        assertNull(numbers.get("b"));
+    }
+
+    @Test
+    void expiryOfAKeyThatWasReadIsAConflict() {
+        numbers.put("lease", 1L, SECOND);
+        run(tx -> {
+            tx.put(numbers, "copy", tx.getOrDefault(numbers, "lease", 0L));
+            clock.advance(1000);
+        });
+        assertEquals(0L, numbers.get("copy"));
+    }
+
+    @Test
+    void putsSetKeepOrRemoveTheExpiry() {
+        WriteOptions keep =
+                WriteOptions.defaults().timeToLive(Duration.ofSeconds(5)).keepExpiry(true);
+        List.of("kept", "removed", "deleted").forEach(key -> numbers.put(key, 1L, SECOND));
+        numbers.put("permanent", 1L);
+        run(tx -> {
+            tx.put(numbers, "removed", 2L);
+            tx.delete(numbers, "deleted");
+            tx.put(numbers, "own", 2L, SECOND);
+            List.of("kept", "permanent", "absent", "deleted", "own").forEach(key -> tx.put(numbers, key, 3L, keep));
+        });
+        assertEquals(Instant.ofEpochMilli(NOW + 1000), numbers.getEntry("kept").expiry());
+        assertEquals(Instant.ofEpochMilli(NOW + 1000), numbers.getEntry("own").expiry());
+        assertEquals(
+                Instant.ofEpochMilli(NOW + 5000), numbers.getEntry("absent").expiry());
+        assertEquals(
+                Instant.ofEpochMilli(NOW + 5000), numbers.getEntry("deleted").expiry());
+        assertNull(numbers.getEntry("permanent").expiry());
+        assertNull(numbers.getEntry("removed").expiry());
+    }
+
+    @Test
+    void durabilityIsChosenForTheTransactionAndExpiryForEachPut() {
+        WriteOptions sync = WriteOptions.defaults().durability(Durability.SYNC);
+        assertThrows(IllegalArgumentException.class, () -> run(tx -> tx.put(KEY, KEY, sync)));
+        assertThrows(IllegalArgumentException.class, () -> store.transaction(tx -> tx.get(KEY), SECOND));
+
+        store.transaction(
+                tx -> {
+                    tx.put(KEY, KEY);
+                    return null;
+                },
+                sync);
+        try (Stave recovered = Engine.open(disk.afterCrash(CrashState.syncedOnly()), options, true)) {
+            assertArrayEquals(KEY, recovered.get(KEY));
+        }
+    }
+
+    @Test
+    void readsAndReplacesBlobsButRejectsValuesBeyondTheBatchLimit() {
+        store.put(KEY, new byte[5000]);
+        run(tx -> tx.put(KEY, new byte[tx.get(KEY).length + 1]));
+        assertEquals(5001, store.get(KEY).length);
+
+        run(tx -> {
+            assertThrows(IllegalArgumentException.class, () -> tx.put(KEY, new byte[Stave.MAX_VALUE_LENGTH + 1]));
+            assertThrows(IllegalArgumentException.class, () -> tx.delete(new byte[0]));
+            assertThrows(NullPointerException.class, () -> tx.put(numbers, "a", null));
+        });
+        assertEquals(5001, store.get(KEY).length);
+    }
+
+    @Test
+    void arraysAreCopiedInBothDirections() {
+        store.put(KEY, new byte[] {7});
+        run(tx -> {
+            tx.get(KEY)[0] = 0;
+            byte[] key = {2};
+            byte[] value = tx.get(KEY);
+            tx.put(key, value);
+            tx.get(key)[0] = 0;
+            key[0] = 3;
+            value[0] = 0;
+        });
+        assertArrayEquals(new byte[] {7}, store.get(new byte[] {2}));
+    }
+
+    @Test
+    void useAfterTheEndOrFromAnotherThreadIsRejected() {
+        Transaction leaked = store.transaction(tx -> {
+            CompletableFuture.runAsync(() -> assertThrows(IllegalStateException.class, () -> tx.put(KEY, KEY)))
+                    .join();
+            return tx;
+        });
+        assertThrows(IllegalStateException.class, () -> leaked.get(KEY));
+        assertThrows(IllegalStateException.class, () -> leaked.put(numbers, "a", 1L));
+        assertThrows(IllegalStateException.class, () -> leaked.delete(space, KEY));
+        assertFalse(store.contains(KEY));
+    }
+
+    @Test
+    void nestingIsRejectedAndLeavesTheThreadUsable() {
+        assertThrows(IllegalStateException.class, () -> run(outer -> run(inner -> inner.put(KEY, KEY))));
+        assertFalse(store.contains(KEY));
+        run(tx -> tx.put(KEY, KEY));
+        assertTrue(store.contains(KEY));
+    }
+
+    @Test
+    void keySpacesOfAnotherStoreAreRejected() {
+        try (Stave other = Engine.open(new SimulatedDirectory(), options, true)) {
+            TypedStave<String, Long> typed = other.typed(Codec.STRING, Codec.LONG);
+            assertThrows(IllegalArgumentException.class, () -> run(tx -> tx.get(other.space("raw"), KEY)));
+            assertThrows(IllegalArgumentException.class, () -> run(tx -> tx.put(typed, "a", 1L)));
+        }
+    }
+
+    @Test
+    void closedStoreIsReported() {
+        store.close();
+        assertThrows(StoreClosedException.class, () -> run(tx -> {}));
+        assertThrows(StoreClosedException.class, () -> run(tx -> tx.get(KEY)));
+    }
+
+    @Test
+    void interruptedTransactionStillQueuesBehindARetryAndKeepsItsFlag() throws Exception {
+        CompletableFuture<Background<Boolean>> rival = new CompletableFuture<>();
+        run(tx -> {
+            tx.put(numbers, "a", tx.getOrDefault(numbers, "a", 0L) + 1);
+            inFirstAttempt(() -> numbers.put("a", 10L));
+            if (attempts.get() == 2) {
+                rival.complete(Background.run(this::doubleWhileInterrupted).awaitWaiting());
+            }
+        });
+        assertEquals(2, attempts.get());
+        assertTrue(rival.join().join());
+        assertEquals(22L, numbers.get("a"));
+    }
+
+    private boolean doubleWhileInterrupted() {
+        Thread.currentThread().interrupt();
+        store.transaction(tx -> {
+            tx.put(numbers, "a", tx.get(numbers, "a") * 2);
+            return null;
+        });
+        return Thread.interrupted();
+    }
+}
