@@ -163,6 +163,9 @@ class GuideExamplesTest {
             source.append("static void example").append(i).append("() throws Exception {\n");
             source.append(String.join("\n", examples.get(i).lines())).append("\n}\n");
         }
-        String unused = ExampleCode.run(directory, "Guide", source.append("}\n").toString(), directory);
+        String printed =
+                ExampleCode.run(directory, "Guide", source.append("}\n").toString(), directory);
+        List<String> expected = List.of("tea/green costs 200", "tea/green changed to 200", "paid: true, bob has 30");
+        assertTrue(printed.lines().toList().containsAll(expected), printed);
     }
 }

@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.stave.MergePolicy;
 import io.stave.Options;
 import io.stave.Stave;
+import io.stave.Transaction;
 import io.stave.WriteOptions;
 import io.stave.docs.Pages.Block;
 import io.stave.docs.Pages.Page;
@@ -273,6 +274,7 @@ class PagesTest {
                         "%,d bytes (%d MiB) of records",
                         Stave.MAX_BATCH_BYTES,
                         Stave.MAX_BATCH_BYTES >> 20),
+                String.format(Locale.ROOT, "%,d attempts", Transaction.MAX_ATTEMPTS),
                 "`Options.durability` | `" + options.durability() + "`",
                 "`Options.createIfMissing` | " + options.createIfMissing(),
                 "`Options.segmentLength` | " + (options.segmentLength() >> 20) + " MiB",
