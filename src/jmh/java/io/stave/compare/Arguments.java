@@ -95,6 +95,10 @@ record Arguments(
         return parse(QUICK, words);
     }
 
+    static Arguments restart(List<String> words) {
+        return parse(Map.of("peers", "stave,rocksdb,lmdb", "keys", "1k,10M,100M"), words);
+    }
+
     /** The same directory and processes, other works, onto the run that these arguments make. */
     static Arguments scale(List<String> words, Path run) {
         List<String> all = new ArrayList<>(words);

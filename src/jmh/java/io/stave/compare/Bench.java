@@ -14,6 +14,7 @@ import java.util.List;
  *   bench run [--peers=... --works=... --keys=... --value=... --rounds=... --seconds=... --dir=... --out=...]
  *   bench quick [the same]
  *   bench report RUN.json [directory of the pages]
+ *   bench restart [--peers=... --keys=... --rounds=... --dir=...]
  *   bench server [turns]       the server beside Redis
  *   bench cluster [turns]      a cluster beside etcd
  *   bench changes [turns [divisor]]   the feed of changes beside that of etcd
@@ -25,6 +26,7 @@ public final class Bench {
             ./bench quick                     five minutes: fewer keys, peers and works, one round
             ./bench all                       everything, then docs/PERFORMANCE.md: many hours
             ./bench run [options]             a part, into a JSON file
+            ./bench restart [options]         open and close with up to 100 million keys: 15 minutes, 12 GB of disk
             ./bench server [TURNS]            the server beside Redis, which has to be installed: ten minutes
             ./bench cluster [TURNS]           three nodes beside three of etcd, which has to be installed: ten minutes
             ./bench changes [TURNS [DIVISOR]] the feed of changes beside etcd: five minutes; DIVISOR scales it down
@@ -48,6 +50,7 @@ public final class Bench {
                 case "run" -> end(run(Arguments.parse(rest)));
                 case "quick" -> end(run(Arguments.quick(rest)));
                 case "all" -> all(rest);
+                case "restart" -> RestartBench.run(Arguments.restart(rest));
                 case "server" -> ServerBench.run(rest);
                 case "cluster" -> ClusterBench.run(rest);
                 case "changes" -> ChangesBench.run(rest);

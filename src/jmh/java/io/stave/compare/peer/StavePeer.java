@@ -68,7 +68,7 @@ final class StavePeer extends NamedPeer {
 
     @Override
     public List<String> shortcuts() {
-        return List.of("KEYDIR", "*.hint");
+        return List.of("*.hint");
     }
 
     /** The limit shows where merges run. */
@@ -156,7 +156,6 @@ final class StavePeer extends NamedPeer {
                     "mergeBytesRead", (double) stats.merges().bytesRead(),
                     "mergeBytesWritten", (double) stats.merges().bytesWritten(),
                     "backPressureSeconds", stats.backPressure().totalNanos() / 1e9,
-                    "keydirRestored", stats.recovery().keydirRestored() ? 1.0 : 0.0,
                     "segmentsFromHints", (double) stats.recovery().segmentsFromHints(),
                     "segmentsScanned", (double) stats.recovery().segmentsScanned());
         }

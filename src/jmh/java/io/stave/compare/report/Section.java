@@ -31,7 +31,6 @@ record Section(String title, String text, String picture, List<Column> columns) 
             Column.main("get, 1 thread, gets/s", "get-1"),
             Column.main("get of absent keys, gets/s", "miss-1"),
             Column.main("open after a clean close", "reopen"),
-            Column.main("open from hints", "reopen-hints"),
             Column.main("open by a scan", "reopen-scan"),
             Column.other("disk", "load", "diskBytes", Text::bytes),
             Column.other("memory", "load", "anonymousBytes", Text::bytes));
@@ -139,6 +138,5 @@ record Section(String title, String text, String picture, List<Column> columns) 
                             Column.main("after a clean close", "reopen"),
                             Column.main("after SIGKILL", "reopen-killed"),
                             Column.other("acknowledged puts lost", "reopen-killed", "lostWrites", Text::whole),
-                            Column.main("from hints", "reopen-hints"),
                             Column.main("by a scan", "reopen-scan"))));
 }

@@ -16,9 +16,8 @@ import java.nio.file.Path;
 final class ReopenWork implements Work {
     /** What happened before. */
     enum After {
-        CLEAN_CLOSE("reopen", "Reopen after a clean close", 0, "keydirRestored"),
-        LOST_KEYDIR("reopen-hints", "Reopen from hints", 1, "segmentsFromHints"),
-        LOST_HINTS("reopen-scan", "Reopen by a scan, without hints", 2, "segmentsScanned"),
+        CLEAN_CLOSE("reopen", "Reopen after a clean close", 0, "segmentsFromHints"),
+        LOST_HINTS("reopen-scan", "Reopen by a scan, without hints", 1, "segmentsScanned"),
         KILL("reopen-killed", "Reopen after SIGKILL", 0, "");
 
         private final String name;
