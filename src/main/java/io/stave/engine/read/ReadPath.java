@@ -110,20 +110,7 @@ public final class ReadPath {
         int expiredSegment;
         int expiredOffset;
 
-        // The large value that the record refers to, if it does.
-        @Nullable
-        BlobFile blob;
-
         private int gets;
-
-        @Nullable
-        BlobFile takeBlob() {
-            BlobFile taken = blob;
-            if (taken != null) {
-                blob = null;
-            }
-            return taken;
-        }
 
         /** Whether to measure this get. */
         boolean measured() {
@@ -167,23 +154,30 @@ public final class ReadPath {
     }
 
     private byte @Nullable [] get(KeyBytes key, Scratch scratch) {
-        byte[] value = recordValue(key, scratch);
-        BlobFile blob = scratch.takeBlob();
-        return blob == null ? value : blobs.whole(blob);
-    }
-
-    /** Returns the value in the record of a key. If it refers to a blob, {@code scratch} has that open. */
-    private byte @Nullable [] recordValue(KeyBytes key, Scratch scratch) {
+        BlobFile blob;
         int slot = epoch.enter();
         try {
-            for (Segment segment = locate(scratch, key); segment != null; segment = locate(scratch, key)) {
-                byte[] value = value(scratch, segment, key);
-                if (!expired(scratch)) {
-                    openBlob(scratch, value);
-                    return value;
-                }
+            byte[] value = recordValue(key, scratch);
+            if (value == null || !isBlob(scratch.location)) {
+                return value;
             }
-            return null;
+            blob = blobs.open(value); // inside the epoch, which keeps the file from being deleted
+        } catch (CorruptionException e) {
+            throw events.corruption(e);
+        } finally {
+            epoch.exit(slot);
+        }
+        return blobs.whole(blob);
+    }
+
+    /** The content of a record, and the open blob if the record refers to one. */
+    private record Found<T>(T content, @Nullable BlobFile blob) {}
+
+    private @Nullable Found<byte[]> find(KeyBytes key, Scratch scratch) {
+        int slot = epoch.enter();
+        try {
+            byte[] value = recordValue(key, scratch);
+            return value == null ? null : new Found<>(value, isBlob(scratch.location) ? blobs.open(value) : null);
         } catch (CorruptionException e) {
             throw events.corruption(e);
         } finally {
@@ -191,11 +185,15 @@ public final class ReadPath {
         }
     }
 
-    /** Opens the blob if the record refers to one. The reader is still in the epoch, so the file is not deleted yet. */
-    private void openBlob(Scratch scratch, byte[] value) {
-        if (isBlob(scratch.location)) {
-            scratch.blob = blobs.open(value);
+    /** Returns the value or blob reference in a key's record, or null. The caller is inside the epoch. */
+    private byte @Nullable [] recordValue(KeyBytes key, Scratch scratch) {
+        for (Segment segment = locate(scratch, key); segment != null; segment = locate(scratch, key)) {
+            byte[] value = value(scratch, segment, key);
+            if (!expired(scratch)) {
+                return value;
+            }
         }
+        return null;
     }
 
     private static boolean isBlob(Location at) {
@@ -215,29 +213,31 @@ public final class ReadPath {
     @Nullable
     public Stored stored(KeyBytes key) {
         Scratch scratch = scratchFor(key);
-        byte[] value = recordValue(key, scratch);
-        if (value == null) {
+        Found<byte[]> found = find(key, scratch);
+        if (found == null) {
             return null;
         }
-        BlobFile blob = scratch.takeBlob();
+        BlobFile blob = found.blob;
         if (blob != null) {
             BlobFiles.close(blob);
         }
-        return new Stored(value, blob != null, scratch.reader.sequence());
+        return new Stored(found.content, blob != null, scratch.reader.sequence());
     }
 
     /** Opens the value of a key for reading piece by piece; null if the key is absent. */
     @Nullable
     public BlobReader openReader(KeyBytes key) {
         Scratch scratch = scratchFor(key);
-        byte[] value = recordValue(key, scratch);
-        if (value == null) {
+        Found<byte[]> found = find(key, scratch);
+        if (found == null) {
             return null;
         }
-        BlobFile blob = scratch.takeBlob();
+        BlobFile blob = found.blob;
         long version = scratch.reader.sequence();
         Instant expiry = ExpiryClock.instant(scratch.reader.expiry());
-        return blob == null ? ValueChannel.of(value, version, expiry) : ValueChannel.of(blob, events, version, expiry);
+        return blob == null
+                ? ValueChannel.of(found.content, version, expiry)
+                : ValueChannel.of(blob, events, version, expiry);
     }
 
     @Nullable
@@ -257,11 +257,12 @@ public final class ReadPath {
      */
     public <R extends @Nullable Object> @Nullable R read(KeyBytes key, ValueReader<R> reader) {
         Scratch scratch = scratchFor(key);
-        try (RecordReader.Loan loan = borrow(key, scratch)) {
-            if (loan == null) {
-                return null;
-            }
-            BlobFile blob = scratch.takeBlob();
+        Found<RecordReader.Loan> found = borrow(key, scratch);
+        if (found == null) {
+            return null;
+        }
+        try (RecordReader.Loan loan = found.content) {
+            BlobFile blob = found.blob;
             ByteBuffer value = blob == null
                     ? loan.value()
                     : ByteBuffer.wrap(blobs.whole(blob)).asReadOnlyBuffer();
@@ -269,7 +270,7 @@ public final class ReadPath {
         }
     }
 
-    private RecordReader.@Nullable Loan borrow(KeyBytes key, Scratch scratch) {
+    private @Nullable Found<RecordReader.Loan> borrow(KeyBytes key, Scratch scratch) {
         int slot = epoch.enter();
         try {
             for (Segment segment = locate(scratch, key); segment != null; segment = locate(scratch, key)) {
@@ -279,10 +280,8 @@ public final class ReadPath {
                         scratch.reader.lend(segment, at.offset, at.length, key.array(), key.offset(), key.length());
                 if (expired(scratch)) {
                     loan.close();
-                } else if (isBlob(at)) {
-                    return lendBlob(scratch, loan);
                 } else {
-                    return loan;
+                    return new Found<>(loan, isBlob(at) ? openBlob(loan) : null);
                 }
             }
             return null;
@@ -293,12 +292,11 @@ public final class ReadPath {
         }
     }
 
-    private RecordReader.Loan lendBlob(Scratch scratch, RecordReader.Loan loan) {
+    private BlobFile openBlob(RecordReader.Loan loan) {
         try {
-            byte[] value = new byte[loan.value().remaining()];
-            loan.value().get(0, value);
-            openBlob(scratch, value);
-            return loan;
+            byte[] reference = new byte[loan.value().remaining()];
+            loan.value().get(0, reference);
+            return blobs.open(reference);
         } catch (RuntimeException e) {
             loan.close();
             throw e;
