@@ -100,9 +100,7 @@ public record RecoveryReport(
         StringBuilder text = new StringBuilder((clean ? "Opened" : "Recovered after a crash") + ": "
                 + counted(recordsRecovered, "key") + " in " + counted(segments, "segment") + " (" + source() + ") in "
                 + duration.toMillis() + " ms");
-        if (keydirRejected != null) {
-            line(text, "did not use KEYDIR: " + keydirRejected);
-        }
+
         if (segmentsSealed > 0) {
             line(text, "sealed " + counted(segmentsSealed, "segment") + " that the last process left open");
         }
@@ -119,9 +117,7 @@ public record RecoveryReport(
     }
 
     private String source() {
-        return keydirRestored
-                ? "the keydir as it was closed"
-                : segmentsFromHints + " from hints, " + segmentsScanned + " scanned, " + counted(bytesScanned, "byte");
+        return segmentsFromHints + " from hints, " + segmentsScanned + " scanned, " + counted(bytesScanned, "byte");
     }
 
     private static void line(StringBuilder text, String line) {

@@ -29,7 +29,7 @@ final class KeydirLife {
         Options options = Options.defaults().keydir(Keydir.CHRONICLE).durability(Durability.OS);
         for (int life = 0; life < 2; life++) {
             try (Stave store = Stave.open(path, options)) {
-                System.out.println("restored: " + store.recoveryReport().keydirRestored());
+                System.out.println("created: " + store.recoveryReport().created());
                 for (int i = 0; i < KEYS; i++) {
                     store.put(("key " + i).getBytes(StandardCharsets.UTF_8), new byte[10]);
                 }

@@ -75,7 +75,7 @@ class KeydirRequirementsTest {
                 .orElseThrow();
         List<String> pasted = List.of(line.strip().substring("java ".length()).split(" "));
         assertEquals(FLAGS.size(), pasted.size());
-        assertTrue(run(pasted, WHOLE_CLASS_PATH).contains("restored: true"));
+        assertTrue(run(pasted, WHOLE_CLASS_PATH).contains("created: false"));
     }
 
     @Test
@@ -112,7 +112,7 @@ class KeydirRequirementsTest {
         assertTrue(said.get(1).startsWith("- net.openhft:chronicle-analytics is on the class path"), said::toString);
         List<String> silenced = new ArrayList<>(FLAGS);
         silenced.add("-Dchronicle.analytics.disable=true");
-        assertTrue(run(silenced, classPath).contains("restored: true"));
+        assertTrue(run(silenced, classPath).contains("created: false"));
     }
 
     private static byte[] emptyClass(String name) {
@@ -143,7 +143,7 @@ class KeydirRequirementsTest {
         flags.add("-Djava.io.tmpdir=" + temporary);
         flags.add("-Xlog:class+load:file=" + classes);
         List<String> said = run(flags, WHOLE_CLASS_PATH, work);
-        assertEquals(List.of("restored: false", "keys: 3000", "restored: true", "keys: 3000"), said.subList(0, 4));
+        assertEquals(List.of("created: true", "keys: 3000", "created: false", "keys: 3000"), said.subList(0, 4));
         assertTrue(said.contains("sockets: []"), said::toString);
         // JNA, which the library brings, makes itself a place; nothing is put there.
         assertEquals(List.of(".cache", ".cache/JNA", ".cache/JNA/temp"), files(home));
@@ -151,8 +151,7 @@ class KeydirRequirementsTest {
         assertEquals(List.of(), files(temporary));
         List<String> store = files(directory.resolve("store"));
         assertTrue(
-                store.stream()
-                        .allMatch(name -> name.matches("LOCK|STATS|MANIFEST|KEYDIR|RESERVE|[0-9a-f]{16}\\.(seg|hint)")),
+                store.stream().allMatch(name -> name.matches("LOCK|STATS|MANIFEST|RESERVE|[0-9a-f]{16}\\.(seg|hint)")),
                 store::toString);
         List<String> loaded = Files.readAllLines(classes);
         assertTrue(loaded.stream().anyMatch(line -> line.contains("net.openhft.chronicle.map.ChronicleMapBuilder ")));

@@ -25,7 +25,7 @@ class ReportsTest {
                 false,
                 3,
                 false,
-                "KEYDIR: expected 9 bytes, found 8",
+                null,
                 1,
                 2,
                 1,
@@ -40,7 +40,6 @@ class ReportsTest {
                 String.join(
                         "\n",
                         "Recovered after a crash: 10 keys in 3 segments (1 from hints, 2 scanned, 4096 bytes) in 42 ms",
-                        "  did not use KEYDIR: KEYDIR: expected 9 bytes, found 8",
                         "  sealed 1 segment that the last process left open",
                         "  cut b.seg at offset 640, dropping 1 byte: a checksum does not match",
                         "  dropped c.seg, which follows a cut",

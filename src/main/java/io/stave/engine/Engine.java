@@ -34,6 +34,7 @@ import io.stave.engine.io.StoreDirectory;
 import io.stave.engine.keydir.Fingerprint;
 import io.stave.engine.range.Timeline;
 import io.stave.engine.read.ReadPath;
+import io.stave.engine.recovery.KeydirLoad;
 import io.stave.engine.write.PutExpiry;
 import io.stave.engine.write.Write;
 import io.stave.engine.write.Write.Condition;
@@ -88,8 +89,13 @@ public final class Engine extends ReadCalls implements Stave {
      * @param inline whether background work runs on the threads of the callers, which makes a simulation deterministic
      */
     public static Stave open(StoreDirectory directory, Options options, boolean inline) {
+        return open(directory, options, inline, KeydirLoad.EAGER_KEYS);
+    }
+
+    /** Tests pass a low {@code eagerKeys} to have a small store loaded in the background. */
+    public static Stave open(StoreDirectory directory, Options options, boolean inline, long eagerKeys) {
         try {
-            return new Engine(StoreOpener.open(directory, options, inline), options);
+            return new Engine(StoreOpener.open(directory, options, inline, eagerKeys), options);
         } catch (IOException e) {
             throw cannotOpen(directory, e);
         } catch (UncheckedIOException e) {
@@ -198,11 +204,13 @@ public final class Engine extends ReadCalls implements Stave {
 
     @Override
     public BlobUpload resumeUpload(long id) {
+        components.load.await();
         return components.blobs.resumeUpload(id);
     }
 
     @Override
     public List<PendingUpload> uploads() {
+        components.load.await();
         return components.blobs.uploads();
     }
 
@@ -370,7 +378,7 @@ public final class Engine extends ReadCalls implements Stave {
 
     @Override
     public RecoveryReport recoveryReport() {
-        return components.recovery;
+        return components.load.awaitReport();
     }
 
     @Override

@@ -16,6 +16,7 @@ import io.stave.engine.io.StoreDirectory;
 import io.stave.engine.merge.ManualMergePicker;
 import io.stave.engine.range.Timeline;
 import io.stave.engine.readonly.SecondaryStore;
+import io.stave.engine.recovery.KeydirLoad;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Path;
@@ -50,9 +51,14 @@ public final class ReadOnlyEngine extends ReadCalls implements ReadOnlyStave {
      * @param inline whether background work runs on the threads of the callers, which makes a simulation deterministic
      */
     public static ReadOnlyStave open(StoreDirectory directory, Options options, boolean inline) {
+        return open(directory, options, inline, KeydirLoad.EAGER_KEYS);
+    }
+
+    /** Tests pass a low {@code eagerKeys} to have a small store loaded in the background. */
+    public static ReadOnlyStave open(StoreDirectory directory, Options options, boolean inline, long eagerKeys) {
         Path path = directory.path();
         try {
-            return new ReadOnlyEngine(SecondaryStore.open(directory, options, inline), path);
+            return new ReadOnlyEngine(SecondaryStore.open(directory, options, inline, eagerKeys), path);
         } catch (IOException e) {
             throw failed("opening", path, e);
         } catch (UncheckedIOException e) {
@@ -112,7 +118,7 @@ public final class ReadOnlyEngine extends ReadCalls implements ReadOnlyStave {
 
     @Override
     public RecoveryReport recoveryReport() {
-        return store.report;
+        return store.report();
     }
 
     @Override

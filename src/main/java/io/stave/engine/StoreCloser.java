@@ -2,7 +2,6 @@ package io.stave.engine;
 
 import io.stave.StoreFailedException;
 import io.stave.StoreFullException;
-import io.stave.engine.recovery.KeydirFile;
 import io.stave.engine.segments.Reclaimer;
 import java.io.IOException;
 import java.util.concurrent.locks.ReentrantLock;
@@ -16,9 +15,6 @@ public final class StoreCloser {
 
     /** Whether all background work has ended. Guarded by the lock. */
     private boolean ended;
-
-    /** When the close began, by {@link System#nanoTime}. Guarded by the lock. */
-    private long began;
 
     public StoreCloser(StoreComponents components) {
         this.components = components;
@@ -41,7 +37,7 @@ public final class StoreCloser {
         }
         try {
             if (!ended) {
-                began = System.nanoTime();
+
                 components.closed = true;
                 endWork();
                 ended = true;
@@ -100,7 +96,7 @@ public final class StoreCloser {
     /** Ends everything that writes, except for the sealer, which is still needed. */
     private void endWork() {
         components.sealer.leaveMissingHints(); // first, because others wait for the sealer
-        components.keydirWarmup.end();
+        components.load.cancel();
         components.blobs.close();
         components.checkpoints.close();
         components.sweeper.close();
@@ -140,18 +136,10 @@ public final class StoreCloser {
         components.space.refill();
     }
 
-    /**
-     * Writes the file KEYDIR and the last MANIFEST. Without space for them nothing is lost: the reserved sequences stay
-     * unused, and the next open reads the hints.
-     */
+    /** Installs the last MANIFEST. Without space for it nothing is lost: the reserved sequences stay unused. */
     private void closeCleanly() {
         try {
-            KeydirFile file = new KeydirFile(
-                    components.directory, components.keydir, components.segments.list(), System::nanoTime, began);
-            components.manifestEditor.closeCleanly(
-                    components.writeQueue.lastSequence(),
-                    generation -> file.leave(
-                            components.manifestEditor.storeId(), generation, components.space, components.health));
+            components.manifestEditor.closeCleanly(components.writeQueue.lastSequence());
         } catch (StoreFullException e) {
             components.storeLog.debug("no space to give reserved versions back", e);
         }

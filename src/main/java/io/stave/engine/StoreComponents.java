@@ -1,7 +1,6 @@
 package io.stave.engine;
 
 import io.stave.Options;
-import io.stave.RecoveryReport;
 import io.stave.Stats;
 import io.stave.StoreHealth;
 import io.stave.engine.backup.Checkpoints;
@@ -38,10 +37,10 @@ import io.stave.engine.merge.Sweeper;
 import io.stave.engine.read.BlobFiles;
 import io.stave.engine.read.ReadContext;
 import io.stave.engine.read.ReadPath;
+import io.stave.engine.recovery.KeydirLoad;
 import io.stave.engine.recovery.Recovery;
 import io.stave.engine.segments.ChangeRetention;
 import io.stave.engine.segments.HintBuilder;
-import io.stave.engine.segments.KeydirWarmup;
 import io.stave.engine.segments.LiveBlobs;
 import io.stave.engine.segments.LiveSegments;
 import io.stave.engine.segments.ManifestEditor;
@@ -79,7 +78,7 @@ public final class StoreComponents {
     private static final long LONGEST_PAUSE_OF_OTHER_CLOCKS_MILLIS = TimeUnit.SECONDS.toMillis(1);
 
     final StoreDirectory directory;
-    final RecoveryReport recovery;
+
     final ExpiryClock clock;
     final EventDispatcher events;
     public final ReadPath reads;
@@ -97,7 +96,7 @@ public final class StoreComponents {
     final LiveSegments segments;
     final LiveBlobs liveBlobs;
     final Keydir keydir;
-    final KeydirWarmup keydirWarmup;
+    public final KeydirLoad load;
     private final KeydirUpdater keydirUpdater;
     final KeydirHandle keydirHandle;
     final Reclaimer reclaimer;
@@ -128,11 +127,11 @@ public final class StoreComponents {
         this.health = context.health();
         this.reclaimer = context.reclaimer();
         this.keydirHandle = context.keydirHandle();
-        this.recovery = recovered.report();
+
         this.segments = recovered.segments();
-        this.liveBlobs = recovered.blobs();
-        this.keydir = recovered.keydir();
-        this.keydirWarmup = new KeydirWarmup(keydir, health::fail, inline);
+        this.liveBlobs = recovered.blobs().live();
+        this.load = recovered.load();
+        this.keydir = load.keydir();
         this.clock = ExpiryClock.of(options.clock());
         SegmentSizing sizing =
                 new SegmentSizing(segments, options.mergePolicy(), options.segmentLength(), reserve.volumeBytes());
@@ -190,11 +189,11 @@ public final class StoreComponents {
         BlobCommit blobCommit = new BlobCommit(reads, writeQueue, clock);
         this.blobs = new Blobs(directory, manifestEditor, space, health, blobCommit, options);
         this.sweeper = new Sweeper(writing, keydirUpdater, System::nanoTime);
-        this.checkpoints =
-                new Checkpoints(directory, manifestEditor, writeQueue, log, sealer, snapshots, liveBlobs, health);
+        this.checkpoints = new Checkpoints(
+                directory, manifestEditor, writeQueue, log, sealer, snapshots, liveBlobs, load::await, health);
         MergeInputs inputs = new MergeInputs(segments, sizing, space, reclaimer, manifestEditor.retention());
         this.merger = new Merger(
-                writing, keydirUpdater, keydirWarmup, writeQueue, log, sealer, reclaimer, inputs, snapshots, sweeper);
+                writing, keydirUpdater, load::await, writeQueue, log, sealer, reclaimer, inputs, snapshots, sweeper);
         MergeRateLimiter limiter = new MergeRateLimiter(
                 options.mergePolicy(), latency, NanoClock.SYSTEM, controller::engaged, merger::awaited, Thread::yield);
         this.backgroundMerge = new BackgroundMerge(
@@ -207,9 +206,10 @@ public final class StoreComponents {
                 reading.blobs(),
                 clock,
                 events);
-        this.report = new StatsReport(counters, recovery);
+        this.report = new StatsReport(counters, load::report);
         this.healthReport = new HealthReport(directory.path(), health, space, segments);
-        this.statsFile = new StatsFile(directory, this::stats, space::roomForAdvice, health, inline);
+        this.statsFile = new StatsFile(
+                directory, () -> load.isComplete() ? stats() : null, space::roomForAdvice, health, inline);
     }
 
     /**
@@ -224,6 +224,7 @@ public final class StoreComponents {
 
     /** Removes expired keys; returns the nanoseconds after which to do so again. */
     private long sweep() {
+        load.await(); // holds back the merge thread, which sweeps before it plans
         long next = sweeper.sweep();
         if (liveBlobs.anyUnreferenced() && !health.failed()) {
             // Large values have expired: the leader deletes their blobs after a force.
@@ -274,6 +275,7 @@ public final class StoreComponents {
     }
 
     public Stats stats() {
+        load.await();
         return report.of(keydir, segments, liveBlobs, writeQueue, merger, snapshots, controller);
     }
 

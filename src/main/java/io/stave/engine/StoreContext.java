@@ -5,6 +5,7 @@ import io.stave.engine.common.BackgroundErrorHandler;
 import io.stave.engine.common.EventDispatcher;
 import io.stave.engine.common.StoreLog;
 import io.stave.engine.io.StoreDirectory;
+import io.stave.engine.recovery.KeydirLoad;
 import io.stave.engine.segments.ReaderEpoch;
 import io.stave.engine.segments.Reclaimer;
 
@@ -21,13 +22,19 @@ record StoreContext(
         BackgroundErrorHandler health,
         ReaderEpoch epoch,
         Reclaimer reclaimer,
-        KeydirHandle keydirHandle) {
+        KeydirHandle keydirHandle,
+        long eagerKeys) {
 
-    static StoreContext of(StoreDirectory directory, Options options, EventDispatcher events, boolean inline) {
+    static StoreContext of(
+            StoreDirectory directory, Options options, EventDispatcher events, boolean inline, long eagerKeys) {
         BackgroundErrorHandler health = new BackgroundErrorHandler(events::stopped, new StoreLog(directory.path()));
         ReaderEpoch epoch = new ReaderEpoch();
         Reclaimer reclaimer = new Reclaimer(epoch, health, inline);
         KeydirHandle keydirHandle = KeydirHandle.of(options.keydir(), directory, reclaimer::retire);
-        return new StoreContext(directory, options, events, inline, health, epoch, reclaimer, keydirHandle);
+        return new StoreContext(directory, options, events, inline, health, epoch, reclaimer, keydirHandle, eagerKeys);
+    }
+
+    KeydirLoad.Settings loadSettings() {
+        return new KeydirLoad.Settings(keydirHandle.maker(), reclaimer::retire, inline, eagerKeys);
     }
 }

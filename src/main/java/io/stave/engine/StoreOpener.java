@@ -9,6 +9,7 @@ import io.stave.engine.disk.Reserve;
 import io.stave.engine.format.manifest.ManifestFile;
 import io.stave.engine.format.segment.Segment;
 import io.stave.engine.io.StoreDirectory;
+import io.stave.engine.recovery.KeydirLoad;
 import io.stave.engine.recovery.Recovery;
 import io.stave.engine.segments.StoreLock;
 import java.io.IOException;
@@ -25,12 +26,18 @@ public final class StoreOpener {
 
     /** Opens the store; after a failure nothing stays open or locked. */
     public static StoreComponents open(StoreDirectory directory, Options options, boolean inline) throws IOException {
+        return open(directory, options, inline, KeydirLoad.EAGER_KEYS);
+    }
+
+    /** Tests pass a low {@code eagerKeys} to have a small store loaded in the background. */
+    public static StoreComponents open(StoreDirectory directory, Options options, boolean inline, long eagerKeys)
+            throws IOException {
         KeydirHandle.check(options.keydir());
         EventDispatcher events = new EventDispatcher(directory.path(), options.listener(), inline);
         Object begun = events.beginOpen();
         try {
-            StoreComponents components = open(StoreContext.of(directory, options, events, inline));
-            events.opened(begun, components.recovery);
+            StoreComponents components = open(StoreContext.of(directory, options, events, inline, eagerKeys));
+            events.opened(begun, components.load.report());
             return components;
         } catch (IOException | RuntimeException | Error e) {
             events.notOpened(begun, e);
@@ -73,9 +80,8 @@ public final class StoreOpener {
             return new Recovery(
                             context.directory(),
                             options.recoveryProgress(),
-                            context.keydirHandle().maker(),
+                            context.loadSettings(),
                             reserve,
-                            context.inline(),
                             Blobs.oldestUpload(options))
                     .run();
         } catch (OutOfMemoryError e) {
@@ -91,10 +97,16 @@ public final class StoreOpener {
     private static void start(StoreComponents components, Recovery.Recovered recovered) {
         components.space.refill();
         components.sealer.tidyUp(recovered.left(), recovered.withoutHint());
-        components.keydirWarmup.start();
-        components.backgroundMerge.start();
+        components.load.start(new LoadCompletion(components, recovered));
+        boolean deferred = components.load.isDeferred();
+        if (!deferred) {
+            components.backgroundMerge.start();
+        }
         components.statsFile.start();
-        if (components.segments.list().stream().anyMatch(segment -> segment.earliestExpiry() != Segment.NO_EXPIRY)) {
+        // After a deferred load, only the merge thread knows whether there is anything to do.
+        if (deferred
+                || components.segments.list().stream()
+                        .anyMatch(segment -> segment.earliestExpiry() != Segment.NO_EXPIRY)) {
             components.backgroundMerge.wakeToSweep();
         }
     }

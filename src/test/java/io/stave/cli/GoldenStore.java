@@ -79,8 +79,7 @@ final class GoldenStore {
             for (ListedSegment segment : segments) {
                 hints.build(segment);
             }
-            ManifestFile.install(
-                    directory, new Manifest(STORE, SECRET, 9, 10_000, 64, Manifest.NO_KEYDIR, List.of(), segments));
+            ManifestFile.install(directory, new Manifest(STORE, SECRET, 9, 10_000, 64, List.of(), segments));
         }
     }
 

@@ -73,7 +73,6 @@ class RepairTest {
                 Files.delete(hint);
             }
         }
-        Files.deleteIfExists(store.resolve("KEYDIR"));
     }
 
     private static List<Integer> missing(Path store) {

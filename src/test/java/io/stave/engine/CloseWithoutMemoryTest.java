@@ -2,10 +2,12 @@ package io.stave.engine;
 
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertInstanceOf;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 
 import io.stave.Options;
 import io.stave.Stave;
+import io.stave.StoreFailedException;
 import io.stave.engine.io.CrashState;
 import io.stave.engine.io.SimulatedDirectory;
 import io.stave.engine.support.GateDirectory;
@@ -17,17 +19,20 @@ import org.junit.jupiter.api.Test;
 class CloseWithoutMemoryTest {
 
     @Test
-    void nothingIsHeldWhenTheKeydirCannotBeLeft() {
+    void closeReleasesEverythingWhenOutOfMemory() {
         SimulatedDirectory disk = new SimulatedDirectory();
         GateDirectory gate = new GateDirectory(disk);
         Stave store = Engine.open(gate, Options.defaults().segmentLength(4096), true);
         store.put(new byte[] {1}, new byte[] {2});
+        int[] manifests = {0}; // the first one seals the segment, the second one ends the close
         gate.rule((act, name, position, length) -> {
-            if (act == Act.CREATE && name.equals("KEYDIR")) {
+            if (act == Act.CREATE && name.equals("MANIFEST.tmp") && ++manifests[0] == 2) {
                 throw new OutOfMemoryError("simulated");
             }
         });
-        assertThrows(OutOfMemoryError.class, store::close);
+        assertInstanceOf(
+                OutOfMemoryError.class,
+                assertThrows(StoreFailedException.class, store::close).getCause());
         assertEquals(List.of(), disk.leaks());
         try (Stave again = Engine.open(
                 disk.afterCrash(CrashState.everything()), Options.defaults().segmentLength(4096), true)) {

@@ -51,7 +51,7 @@ class HistoricBugsTest extends HistoricBugs {
         SimulatedDirectory hinted = directory.afterCrash(CrashState.everything());
         SimulatedDirectory scanned = directory.afterCrash(CrashState.everything());
         for (String name : scanned.list()) {
-            if (name.endsWith(".hint") || name.equals("KEYDIR")) {
+            if (name.endsWith(".hint")) {
                 scanned.delete(name);
             }
         }
@@ -132,7 +132,6 @@ class HistoricBugsTest extends HistoricBugs {
             }
         }
         directory.damage(hint, content);
-        directory.delete("KEYDIR");
         store = Engine.open(directory, OPTIONS, true);
         assertEquals(hint, store.recoveryReport().hintsRejected().get(0).fileName());
         assertFalse(store.contains(key("First")));

@@ -6,6 +6,9 @@ import io.stave.engine.changes.StoreChanges;
 import io.stave.engine.io.StoreDirectory;
 import io.stave.engine.log.PeriodicSync;
 import io.stave.engine.merge.BackgroundMerge;
+import io.stave.engine.recovery.KeydirLoad;
+import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.util.function.LongSupplier;
 
 /** Reaches into an open store, for what no caller can do. */
@@ -25,6 +28,19 @@ public final class Inside {
     /** What forces when no writer does, for a store that runs inline, where no time passes. */
     public static PeriodicSync periodicSync(Stave store) {
         return components(store).periodicSync;
+    }
+
+    /** Loads one more hint of an inline store whose keydir load is deferred; returns whether there was one. */
+    public static boolean loadNextHint(Stave store) {
+        try {
+            return keydirLoad(store).loadNext();
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+    }
+
+    public static KeydirLoad keydirLoad(Stave store) {
+        return components(store).load;
     }
 
     /** What a cursor over the changes needs, for one that looks for few at a time. */

@@ -14,7 +14,6 @@ import io.stave.engine.format.hint.HintFile;
 import io.stave.engine.io.CrashState;
 import io.stave.engine.io.Fault;
 import io.stave.engine.io.SimulatedDirectory;
-import io.stave.engine.recovery.KeydirFile;
 import io.stave.engine.support.GateDirectory;
 import io.stave.engine.support.GateDirectory.Act;
 import io.stave.engine.support.Silence;
@@ -95,10 +94,10 @@ class MemoryFailureTest {
             }
             putKeys(store, 0, 5);
         }
-        for (String kind : List.of("", KeydirFile.NAME, HintFile.SUFFIX)) {
+        for (String kind : List.of("", HintFile.SUFFIX)) {
             SimulatedDirectory closed = made.afterCrash(CrashState.everything());
             for (String name : closed.list()) {
-                if (!kind.isEmpty() && (name.equals(KeydirFile.NAME) || name.endsWith(kind))) {
+                if (!kind.isEmpty() && name.endsWith(kind)) {
                     closed.delete(name);
                 }
             }

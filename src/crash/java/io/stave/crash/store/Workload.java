@@ -41,7 +41,7 @@ public final class Workload {
             System.exit(NOT_OPENED);
             return;
         }
-        Run.print(Run.OPENED, store.recoveryReport().describe());
+        Run.print(Run.OPENED, settings.store().toString());
         Run run = new Run(settings, store);
         List<Thread> writers = writers(run);
         List<Thread> background = background(run);

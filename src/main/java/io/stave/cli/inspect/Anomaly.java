@@ -9,13 +9,14 @@ import io.stave.cli.terminal.Text;
 import io.stave.cli.terminal.Units;
 import io.stave.engine.format.hint.BadHintException;
 import io.stave.engine.format.manifest.ListedSegment;
-import io.stave.engine.format.manifest.Manifest;
 import io.stave.engine.format.segment.ScanResult;
 import io.stave.engine.format.segment.SegmentNames;
+import java.io.File;
 import java.nio.file.Path;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.regex.Pattern;
 
 /**
  * Something in a file that is not what it should be.
@@ -41,7 +42,7 @@ public record Anomaly(
         DATA_LOST
     }
 
-    /** The consequence of a damaged or missing hint. After a clean close, an open reads KEYDIR and no hints. */
+    /** The consequence of a damaged or missing hint. */
     static final String SCANS = "no data is lost: the segment is scanned whenever this hint is needed";
 
     /** The same, if only the filter is wrong, in which merges look for keys. */
@@ -51,6 +52,9 @@ public record Anomaly(
     /** The same, if only the index is wrong, by which keys are listed in order. */
     static final String NEEDS_NO_INDEX =
             "an open does not need the index; to list keys in order, the segment is read and sorted";
+
+    private static final Pattern PLAIN_PATH =
+            Pattern.compile("(?!-)[\\p{L}\\p{N}_./:@+ " + (File.separatorChar == '\\' ? "\\\\" : "") + "-]+");
 
     /** Tells each of them in full. */
     static void show(List<Anomaly> anomalies, ReportPrinter printer) {
@@ -112,13 +116,14 @@ public record Anomaly(
     }
 
     private static String rebuild(SegmentFiles files, ListedSegment segment) {
-        return "run '" + rebuildCommand(files, segment.id()) + "'";
+        return "run '" + rebuildCommand(files, segment.id()) + "', or leave it to a long-running writer";
     }
 
+    /** A path that a shell might interpret is left out, because no quoting suits every shell. */
     private static String rebuildCommand(SegmentFiles files, long segmentId) {
         String store = files.directory().path().toString();
-        String quoted = store.isEmpty() ? "." : store.contains(" ") ? '"' + store + '"' : store;
-        return "stave hint rebuild " + quoted + " " + segmentId;
+        String shown = store.isEmpty() ? "." : PLAIN_PATH.matcher(store).matches() ? store : "STORE";
+        return "stave hint rebuild " + (shown.contains(" ") ? '"' + shown + '"' : shown) + " " + segmentId;
     }
 
     /** A segment without a hint. */
@@ -192,20 +197,13 @@ public record Anomaly(
         return lost(damage, recovery, advice);
     }
 
-    /** The file KEYDIR, which the MANIFEST vouches for, and which an open does not use. */
-    static Anomaly keydir(String reason) {
-        String recovery = "the next open reads the hints instead: nothing is lost but time";
-        String advice = "let it be; if nobody has touched the file, check the disk";
-        return hint(Manifest.KEYDIR_FILE, 0, "the keydir as the last close left it", reason, recovery, advice);
-    }
-
     /** A keydir that is not what the records say. */
     static Anomaly keydir(Verification.Keydir keydir) {
-        String file = keydir.source().equals(Manifest.KEYDIR_FILE) ? Manifest.KEYDIR_FILE : "the hints together";
+        String file = "the hints together";
         String expected = "the newest record of each of " + keydir.expected() + " keys";
         String actual = keydir.keys() + " keys, and " + keydir.wrong() + " records placed wrongly";
         String recovery = "none: each file verifies, so they are believed";
-        String advice = "delete KEYDIR and all *.hint while the store is closed: the next open reads the segments."
+        String advice = "delete all *.hint while the store is closed: the next open reads the segments."
                 + " Report this: it is a bug";
         return new Anomaly(Severity.DATA_LOST, file, 0, expected, actual, recovery, advice);
     }

@@ -220,10 +220,8 @@ public final class InfoCommand extends Inspection<StoreFindings> {
         RecoveryReport report = recovery.report();
         printer.heading("opening");
         printer.line("took " + Units.duration(report.duration()) + ", read-only: "
-                + (report.keydirRestored()
-                        ? "the index of keys was loaded from the file KEYDIR"
-                        : report.segmentsFromHints() + " segments from hints, " + report.segmentsScanned()
-                                + " scanned, " + Units.bytes(report.bytesScanned()) + " read"));
+                + report.segmentsFromHints() + " segments from hints, " + report.segmentsScanned()
+                + " scanned, " + Units.bytes(report.bytesScanned()) + " read");
         for (StoreFindings.Phase phase : recovery.phases()) {
             printer.line(Text.left(phase.name(), 10)
                     + Units.duration(Duration.ofNanos((long) (phase.millis() * 1e6)))

@@ -29,8 +29,7 @@ final class KeydirCheck {
                     record.length())));
             store.walk(sound(record -> check.count(record, newest)));
         }
-        return new Verification.Keydir(
-                store.recoveryReport().keydirRestored() ? "KEYDIR" : "hints", check.keys, check.expected, check.wrong);
+        return new Verification.Keydir("hints", check.keys, check.expected, check.wrong);
     }
 
     private void count(StoredRecord record, NewestRecords newest) {

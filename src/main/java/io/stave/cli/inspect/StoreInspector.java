@@ -267,10 +267,6 @@ public final class StoreInspector {
         for (RecoveryReport.RejectedHint hint : report.hintsRejected()) {
             anomalies.add(Anomaly.rejected(hint));
         }
-        String keydir = report.keydirRejected();
-        if (keydir != null) {
-            anomalies.add(Anomaly.keydir(keydir));
-        }
     }
 
     private @Nullable Instant written(long segmentId) {

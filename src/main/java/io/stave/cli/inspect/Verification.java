@@ -141,8 +141,7 @@ public record Verification(
                     + (good
                             ? style.good(style.tick()) + " agrees with every record"
                             : style.bad(style.cross()) + " is wrong")
-                    + ": " + Units.counted(keydir.keys(), "key") + ", from "
-                    + (keydir.source().equals("KEYDIR") ? "the file KEYDIR" : "the hints"));
+                    + ": " + Units.counted(keydir.keys(), "key") + ", from the hints");
         }
         BlobFindings.lines(blobs, style).forEach(line -> printer.line("blobs " + line));
         Checked uncompared = segments.stream()

@@ -60,10 +60,7 @@ public final class VerifyCommand extends Inspection<Verification> {
             StoreView view, ReadOnlyStave store, List<Anomaly> anomalies, Progress progress) {
         progress.begin("comparing the keydir with all records");
         Verification.Keydir keydir = KeydirCheck.compare(view, store);
-        String rejected = store.recoveryReport().keydirRejected();
-        if (rejected != null) {
-            anomalies.add(Anomaly.keydir(rejected));
-        }
+
         boolean damaged = anomalies.stream().anyMatch(found -> found.severity() == Anomaly.Severity.DATA_LOST);
         if (!damaged && (keydir.wrong() > 0 || keydir.keys() != keydir.expected())) {
             anomalies.add(Anomaly.keydir(keydir));

@@ -286,11 +286,9 @@ final class HtmlReport {
         RecoveryReport report = found.recovery().report();
         page.raw("<p class=\"quiet\">")
                 .text("Opened for reading in " + Units.duration(report.duration()) + ": "
-                        + (report.keydirRestored()
-                                ? "the index of keys was loaded from the file KEYDIR."
-                                : Units.counted(report.segmentsFromHints(), "segment") + " from hints, "
-                                        + Units.count(report.segmentsScanned()) + " scanned, "
-                                        + Units.bytes(report.bytesScanned()) + " read."))
+                        + Units.counted(report.segmentsFromHints(), "segment") + " from hints, "
+                        + Units.count(report.segmentsScanned()) + " scanned, "
+                        + Units.bytes(report.bytesScanned()) + " read.")
                 .raw("</p></section></div>\n");
     }
 

@@ -12,7 +12,6 @@ import io.stave.cli.terminal.ExitCode;
 import io.stave.cli.terminal.Progress;
 import io.stave.cli.terminal.Units;
 import io.stave.engine.format.hint.HintFile;
-import io.stave.engine.format.manifest.Manifest;
 import java.io.IOException;
 import java.nio.file.DirectoryStream;
 import java.nio.file.Files;
@@ -134,14 +133,11 @@ final class Tour {
             check("after the merge", store);
             progress.step("closing");
         }
-        try (Stave store = open("as closed", "reopening as closed")) {
-            check("reopened as closed", store);
-        }
-        delete(Manifest.KEYDIR_FILE);
+
         try (Stave store = open("from hints", "reopening from hints")) {
             check("reopened from hints", store);
         }
-        delete(Manifest.KEYDIR_FILE);
+
         delete("*" + HintFile.SUFFIX);
         try (Stave store = open("without hints", "reopening without hints")) {
             check("reopened without hints", store);

@@ -228,7 +228,6 @@ final class CheckpointTarget implements Closeable {
                 previous == null ? 1 : previous.generation() + 1,
                 source.sequenceCeiling(),
                 source.segmentIdCeiling(),
-                Manifest.NO_KEYDIR,
                 Stream.concat(Stream.of(source.storeId()), writers).distinct().toList(),
                 segments);
     }

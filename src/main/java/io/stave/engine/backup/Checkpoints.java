@@ -42,6 +42,7 @@ public final class Checkpoints {
     private final Sealer sealer;
     private final Snapshots snapshots;
     private final LiveBlobs blobs;
+    private final Runnable awaitKeydir;
     private final BackgroundErrorHandler health;
 
     private final ReentrantLock oneAtATime = new ReentrantLock();
@@ -55,7 +56,9 @@ public final class Checkpoints {
             Sealer sealer,
             Snapshots snapshots,
             LiveBlobs blobs,
+            Runnable awaitKeydir,
             BackgroundErrorHandler health) {
+        this.awaitKeydir = awaitKeydir;
         this.directory = directory;
         this.manifestEditor = manifestEditor;
         this.writeQueue = writeQueue;
@@ -75,6 +78,8 @@ public final class Checkpoints {
      */
     public CheckpointReport take(StoreDirectory target, boolean link) {
         long started = System.nanoTime();
+        awaitKeydir.run(); // the live blobs are not known before
+
         oneAtATime.lock();
         try (CheckpointTarget into = CheckpointTarget.open(target, manifestEditor.manifest())) {
             ensureOpen();

@@ -26,13 +26,10 @@ public final class KeydirMemory implements TableMemory {
     @Override
     public ByteBuffer allocate(int bytes) {
         Mapping mapping = directory.allocate(bytes);
-        return adopt(mapping.buffer(), mapping::release);
-    }
-
-    /** Uses the table as it is, without a copy. */
-    @Override
-    public synchronized ByteBuffer adopt(ByteBuffer table, Runnable free) {
-        tables.put(table, free);
+        ByteBuffer table = mapping.buffer();
+        synchronized (this) {
+            tables.put(table, mapping::release);
+        }
         return table;
     }
 

@@ -324,15 +324,6 @@ public final class DiskSpace {
         }
     }
 
-    /** Whether a file of {@code bytes} may be left behind at a close without making the disk nearly full. */
-    public boolean roomToSpare(long bytes) {
-        try {
-            return file.bytes() == 0 && !isTight(file.all() - bytes, shares());
-        } catch (IOException e) {
-            return false;
-        }
-    }
-
     /** Cuts the file if fewer than {@code bytes} are free. */
     private void makeRoom(long bytes) throws IOException {
         long slack = DiskShares.slack(file.volumeBytes());

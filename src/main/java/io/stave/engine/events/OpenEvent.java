@@ -22,10 +22,6 @@ final class OpenEvent extends StaveEvent {
     @Description("Whether it had been closed, so that nothing was to be recovered")
     boolean clean;
 
-    @Label("Keydir Restored")
-    @Description("Whether the keydir was there as the last close had left it")
-    boolean keydirRestored;
-
     @Label("Segments")
     int segments;
 

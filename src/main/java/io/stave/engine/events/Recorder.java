@@ -37,7 +37,7 @@ final class Recorder {
         if (report != null) {
             event.created = report.created();
             event.clean = report.clean();
-            event.keydirRestored = report.keydirRestored();
+
             event.segments = report.segments();
             event.segmentsScanned = report.segmentsScanned();
             event.bytesScanned = report.bytesScanned();

@@ -120,8 +120,8 @@ public final class FileHeader {
             throw new CorruptionException(
                     file,
                     ID_OFFSET,
-                    "file id " + Long.toHexString(id),
-                    Long.toHexString(id(header)) + ", a file that was renamed",
+                    "file id " + id,
+                    id(header) + ", a file that was renamed",
                     "Give the file its own name back, or restore a backup.");
         }
     }

@@ -9,7 +9,7 @@ package io.stave.engine.keydir;
  */
 public final class CompactFiller implements KeydirFiller<CompactKeydir> {
 
-    private final TableMemory memory;
+    private final CompactKeydir keydir;
     private final Stripe[] stripes;
 
     // Guarded by this.
@@ -21,8 +21,9 @@ public final class CompactFiller implements KeydirFiller<CompactKeydir> {
      * @param memory for the tables; must outlive the keydir
      */
     public CompactFiller(TableMemory memory) {
-        this.memory = memory;
+
         stripes = CompactKeydir.create(memory, true);
+        keydir = new CompactKeydir(stripes);
     }
 
     @Override
@@ -42,38 +43,34 @@ public final class CompactFiller implements KeydirFiller<CompactKeydir> {
         return stripes[index];
     }
 
-    /** Frees the sequences too. After an exception the filler cannot be used any more. */
     @Override
-    public synchronized CompactKeydir finish() {
+    public synchronized CompactKeydir finish(Runnable checkCancelled) {
         if (finished) {
             throw new IllegalStateException("the filler has finished");
         }
-        finished = true;
-        Stripe[] loaded = CompactKeydir.create(memory, false);
-        CompactKeydir keydir = new CompactKeydir(loaded);
-        try {
-            for (int i = 0; i < loaded.length; i++) {
-                stripes[i].finishInto(loaded[i]);
-            }
-            return keydir;
-        } catch (Throwable e) {
-            closeStripes();
-            keydir.close();
-            throw e;
+        for (Stripe stripe : stripes) {
+            checkCancelled.run();
+            stripe.finishFilling();
         }
+        finished = true;
+        return keydir;
+    }
+
+    @Override
+    public CompactKeydir keydir() {
+        return keydir;
+    }
+
+    @Override
+    public void lookUp(long high, int low, Key key, NewestRecord newest) {
+        stripes[CompactKeydir.stripeOf(high)].lookUp(CompactKeydir.nonZero(high), low, newest);
     }
 
     @Override
     public synchronized void close() {
         if (!finished) {
             finished = true;
-            closeStripes();
-        }
-    }
-
-    private void closeStripes() {
-        for (Stripe stripe : stripes) {
-            stripe.close();
+            keydir.close();
         }
     }
 }

@@ -1,7 +1,5 @@
 package io.stave.engine.keydir;
 
-import java.nio.ByteBuffer;
-import java.util.Arrays;
 import java.util.function.Consumer;
 
 /**
@@ -64,10 +62,10 @@ public final class CompactKeydir implements Keydir {
     }
 
     /** The stripes of an empty keydir. */
-    static Stripe[] create(TableMemory memory, boolean sequenced) {
+    static Stripe[] create(TableMemory memory, boolean filling) {
         Stripe[] stripes = new Stripe[stripes()];
         for (int i = 0; i < stripes.length; i++) {
-            stripes[i] = new Stripe(memory, sequenced);
+            stripes[i] = new Stripe(memory, filling);
         }
         return stripes;
     }
@@ -85,36 +83,6 @@ public final class CompactKeydir implements Keydir {
     /** How many stripes there are, each with a table of its own. */
     public static int stripes() {
         return 1 << Table.STRIPE_BITS;
-    }
-
-    @Override
-    public boolean hasPartsInPlace() {
-        return Arrays.stream(stripes).anyMatch(Stripe::isInPlace);
-    }
-
-    @Override
-    public boolean copyNextPart() {
-        return Arrays.stream(stripes).anyMatch(Stripe::copyIfInPlace);
-    }
-
-    @Override
-    public KeydirForm form() {
-        return KeydirForm.COMPACT;
-    }
-
-    @Override
-    public TableImage part(int stripe) {
-        return stripes[stripe].image();
-    }
-
-    @Override
-    public boolean canHave(int stripe, int checksum) {
-        return stripes[stripe].canHave(checksum);
-    }
-
-    @Override
-    public ByteBuffer bytes(int stripe) {
-        return stripes[stripe].bytesOfSlots();
     }
 
     @Override

@@ -7,9 +7,8 @@ import java.util.function.Consumer;
  * alone. The keydir of Chronicle Maps stores whole keys, and uses the fingerprint to choose a map. So each call gets
  * both, of the same key. The option {@link io.stave.Keydir} chooses between the two.
  *
- * <p>Thread-safe. {@link #find} never waits for the I/O of a writer, for a mutex or for growth (I11); only the first
- * call that finds nothing in a part which is used in place waits for the copy of that part. All operations on one
- * fingerprint are linearizable.
+ * <p>Thread-safe. {@link #find} never waits for the I/O of a writer, for a mutex or for growth (I11). All operations on
+ * one fingerprint are linearizable.
  *
  * <p>The owner of the {@link TableMemory} must not free a retired table while a call that began before is still
  * running. Before {@link #close} it makes sure that no further call begins.
@@ -18,7 +17,7 @@ import java.util.function.Consumer;
  *
  * @since 0.1
  */
-public interface Keydir extends KeydirImage, AutoCloseable {
+public interface Keydir extends AutoCloseable {
 
     /**
      * Looks up a location.
@@ -29,8 +28,6 @@ public interface Keydir extends KeydirImage, AutoCloseable {
      * @param out filled if found, else left alone
      * @return whether there is a location
      * @throws IllegalStateException if the keydir is closed; it may be noticed only when nothing is found
-     * @throws io.stave.StoreIOException if the part that the key belongs to was used in place
-     *     ({@link KeydirRestorer#use}) and cannot be read any more
      */
     boolean find(long high, int low, Key key, Location out);
 
@@ -106,7 +103,7 @@ public interface Keydir extends KeydirImage, AutoCloseable {
     boolean replace(long high, int low, Key key, int segment, int offset, int newSegment, int newOffset);
 
     /**
-     * Shows all locations that have one of these flags, in no order; to be called while nobody changes the keydir.
+     * Shows all locations that have one of these flags, in no order. A key does not change while it is being visited.
      *
      * @param flags one or more, see {@link Location#flags}
      * @param visitor sees one after the other, in the same object
@@ -134,25 +131,6 @@ public interface Keydir extends KeydirImage, AutoCloseable {
      * @return used slots as a part of all slots, 0 if there are none
      */
     double load();
-
-    /**
-     * Whether some parts still lie where they were when the keydir was restored ({@link KeydirRestorer#use}).
-     *
-     * @return whether {@link #copyNextPart} has anything to do
-     */
-    default boolean hasPartsInPlace() {
-        return false;
-    }
-
-    /**
-     * Copies one more of these parts into memory of the keydir's own.
-     *
-     * @return whether there was one
-     * @throws java.io.UncheckedIOException if it cannot be read any more; then its keys cannot be found any more
-     */
-    default boolean copyNextPart() {
-        return false;
-    }
 
     /** Retires all tables. Later calls throw. Closing again does nothing. */
     @Override

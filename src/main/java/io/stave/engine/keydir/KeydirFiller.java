@@ -1,44 +1,58 @@
 package io.stave.engine.keydir;
 
 /**
- * Fills a keydir while a store is recovered. Any number of threads offer the records of all segments, in any order, and
- * the one with the largest sequence wins (I3). A tombstone wins like a put, and hides older puts until {@link #finish}
- * drops it.
+ * Fills a keydir during recovery. Any number of threads offer the records of all segments, in any order, and the
+ * highest sequence of a key wins (I3). A tombstone wins like a put, and hides older puts until {@link #finish} drops
+ * it.
  *
- * <p>A record and its copy that a merge made have the same sequence. Of these the one in the segment with the larger id
- * wins, then the one with the larger offset. Offering the same record again changes nothing. The result does not depend
- * on the order, nor do the records that are reported as lost in all.
+ * <p>A record and its copy from a merge have the same sequence; {@link RecordOrder} breaks the tie. Offering a record
+ * again changes nothing. Neither the result nor the set of records reported as lost depends on the order of the offers.
+ *
+ * <p>The {@link #keydir} accepts writes while it is being filled. They win over every offered record.
  *
  * @param <K> the type of the keydir
- * @since 0.1
  */
 public interface KeydirFiller<K extends Keydir> extends AutoCloseable {
 
     /**
-     * Returns what one thread offers its records to; that thread flushes it at the end.
+     * Returns a feed for one thread, which must flush it at the end.
      *
-     * @param losses is called with each put that loses; tombstones that lose are not reported
-     * @return the feed
+     * @param losses called with each put that loses; tombstones that lose are not reported
      */
     RecordFeed feed(RecordFeed.Losses losses);
 
     /**
-     * Announces about how many keys will come, so that tables need not grow step by step. Called before the first
-     * record.
-     *
-     * @param keys an estimate; if it is too high, {@link #finish} gives the memory back
+     * Announces the expected total number of keys, so that tables need not grow step by step. If the estimate is too
+     * high, {@link #finish} releases the excess memory.
      */
     void expect(long keys);
 
     /**
-     * Ends the filling and drops tombstones. Called when all threads have ended; later offers throw.
-     *
-     * @return the keydir, the same as one that was filled by puts
-     * @throws IllegalStateException if it has ended before
+     * The keydir that is being filled. Until {@link #finish} returns, use {@link #lookUp} instead of its {@code find};
+     * a removal leaves a tombstone, and a write reports a previous location only if that has been offered already.
      */
-    K finish();
+    K keydir();
 
-    /** Frees the memory if the filling was broken off. Does nothing after {@link #finish}. */
+    /**
+     * Offers {@code newest} the record that the keydir holds for a key, which may be a tombstone. Takes no lock. Once
+     * {@link #finish} has begun, the order of the record may be lost, but not whether it is a tombstone.
+     */
+    void lookUp(long high, int low, Key key, NewestRecord newest);
+
+    /**
+     * Drops the tombstones and sequences. Call it after all feeds are flushed; later offers throw.
+     *
+     * @param checkCancelled runs between the parts of the keydir; if it throws, {@link #lookUp} and writes still work
+     * @throws IllegalStateException if it was called before
+     */
+    K finish(Runnable checkCancelled);
+
+    /** As {@link #finish(Runnable)}, without cancellation. */
+    default K finish() {
+        return finish(() -> {});
+    }
+
+    /** Closes the keydir, unless {@link #finish} has returned it. */
     @Override
     void close();
 }

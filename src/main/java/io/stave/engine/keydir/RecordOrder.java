@@ -14,6 +14,12 @@ public final class RecordOrder {
 
     private static final long TOMBSTONE = 1;
 
+    /** The order of a put made while the keydir is being filled. It is newer than every record on disk. */
+    public static final long LIVE_PUT = -2;
+
+    /** The same for a removal. */
+    public static final long LIVE_TOMBSTONE = LIVE_PUT | TOMBSTONE;
+
     private RecordOrder() {}
 
     /**
@@ -29,6 +35,10 @@ public final class RecordOrder {
             throw new IllegalArgumentException("sequence " + sequence + ": must not be negative");
         }
         return sequence << 1 | (tombstone ? TOMBSTONE : 0);
+    }
+
+    static long sequence(long order) {
+        return order >>> 1;
     }
 
     /**

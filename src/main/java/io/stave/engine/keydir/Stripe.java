@@ -1,19 +1,15 @@
 package io.stave.engine.keydir;
 
-import io.stave.StoreIOException;
-import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.lang.invoke.MethodHandles;
 import java.lang.invoke.VarHandle;
-import java.nio.ByteBuffer;
-import java.util.Objects;
 import java.util.function.Consumer;
 
 /**
- * One of the stripes of a keydir: a table, the lock of its writers, and the stamp for its readers.
- * {@link CompactKeydir} explains how they work together.
+ * One stripe of a keydir: a table, the lock of its writers, and the stamp for its readers. {@link CompactKeydir}
+ * explains how they work together.
  *
- * <p>While a stripe is being loaded it also has tombstones and sequences; see {@link CompactFiller}.
+ * <p>While it is being filled, a stripe also holds tombstones and sequences; see {@link KeydirFiller}.
  */
 final class Stripe {
 
@@ -29,7 +25,6 @@ final class Stripe {
      */
     private static final int READS_BEFORE_YIELD = 64;
 
-    private static final int UNVERIFIED = -2;
     private static final int RETRY = -1;
     private static final int ABSENT = 0;
     private static final int FOUND = 1;
@@ -51,7 +46,6 @@ final class Stripe {
 
     // Constant.
     private final TableMemory memory;
-    private final boolean sequenced;
 
     // Written by the holder of this stripe's monitor, read by all.
     private volatile Table table = Table.EMPTY;
@@ -62,20 +56,21 @@ final class Stripe {
     private volatile int waiting;
 
     // Guarded by this.
+    private boolean filling;
     private int tombstones;
-    private int firstSlots = TableShape.slotsFor(1);
+    private int expectedSlots;
     private long prefetched; // keeps the reads of prefetch from being optimized away
 
-    Stripe(TableMemory memory, boolean sequenced) {
+    Stripe(TableMemory memory, boolean filling) {
         this.memory = memory;
-        this.sequenced = sequenced;
+        this.filling = filling;
     }
 
     // Readers, without the monitor.
 
     boolean find(long high, int low, Location out) {
         int outcome = attempt(high, low, out);
-        return outcome < ABSENT ? findAgain(outcome, high, low, out) : outcome == FOUND;
+        return outcome == RETRY ? findAgain(high, low, out) : outcome == FOUND;
     }
 
     private int attempt(long high, int low, Location out) {
@@ -84,20 +79,12 @@ final class Stripe {
             return RETRY;
         }
         Table current = table; // once: the table that belongs to the stamp, or the next one with the same contents
-        int at;
+        int at = current.search(high, low);
         int segment = 0;
         long packed = 0;
-        try {
-            at = current.search(high, low);
-            if (at >= 0) {
-                segment = current.segment(at);
-                packed = current.packed(at);
-            }
-        } catch (InternalError e) {
-            if (current.inPlace) {
-                return UNVERIFIED; // the platform could not read a page of the file
-            }
-            throw e;
+        if (at >= 0) {
+            segment = current.segment(at);
+            packed = current.packed(at);
         }
         VarHandle.acquireFence(); // all reads above come before the read below
         if ((long) STAMP.getOpaque(this) != before) {
@@ -110,26 +97,16 @@ final class Stripe {
         if (current == Table.CLOSED) {
             throw closed();
         }
-        return current.inPlace ? UNVERIFIED : ABSENT;
+        return ABSENT;
     }
 
-    /**
-     * Tries again. If a writer was changing slots, it registers the reader first, so that writers pause: otherwise a
-     * stripe that is written without a break would let no reader through. If the table lies in a file, the key may be
-     * in a page that cannot be read, so the table is copied and verified first.
-     */
-    private boolean findAgain(int first, long high, int low, Location out) {
+    /** Retries as a registered reader, so that writers pause: a stripe under constant writes would starve it. */
+    private boolean findAgain(long high, int low, Location out) {
         WAITING.getAndAdd(this, 1);
         try {
-            int outcome = first;
-            for (int tries = 1; outcome < ABSENT; tries++) {
-                if (outcome == UNVERIFIED) {
-                    copyForReader();
-                } else if (tries % READS_BEFORE_YIELD == 0) {
-                    Thread.yield();
-                } else {
-                    Thread.onSpinWait();
-                }
+            int outcome = RETRY;
+            for (int tries = 1; outcome == RETRY; tries++) {
+                backOff(tries);
                 outcome = attempt(high, low, out);
             }
             return outcome == FOUND;
@@ -138,24 +115,37 @@ final class Stripe {
         }
     }
 
-    private void copyForReader() {
-        try {
-            boolean unused = copyIfInPlace();
-        } catch (UncheckedIOException e) {
-            throw new StoreIOException(
-                    "whether the key is there cannot be said: " + e.getMessage()
-                            + ". Close the store and open it again.",
-                    Objects.requireNonNull(e.getCause()));
+    private static void backOff(int tries) {
+        if (tries % READS_BEFORE_YIELD == 0) {
+            Thread.yield();
+        } else {
+            Thread.onSpinWait();
         }
     }
 
-    /**
-     * The result means nothing, so it does not matter that a writer may be at work. Does nothing in a file, where it
-     * could meet a page that cannot be read.
-     */
+    /** As {@link KeydirFiller#lookUp}. Separate from {@link #find}, which must not pay for the sequence column. */
+    void lookUp(long high, int low, NewestRecord newest) {
+        for (int tries = 1; ; tries++) {
+            long before = (long) STAMP.getAcquire(this);
+            Table current = present();
+            int at = current.search(high, low);
+            long order = at < 0 ? 0 : current.sequence(at);
+            int segment = at < 0 ? 0 : current.segment(at);
+            long packed = at < 0 ? 0 : current.packed(at);
+            VarHandle.acquireFence();
+            if ((before & 1) == 0 && (long) STAMP.getOpaque(this) == before) {
+                if (at >= 0) {
+                    newest.offer(order, segment, packed);
+                }
+                return;
+            }
+            backOff(tries);
+        }
+    }
+
+    /** The result is meaningless, so a concurrent write does no harm. */
     long prefetch(long high) {
-        Table current = table;
-        return current.inPlace ? 0 : current.prefetch(high);
+        return table.prefetch(high);
     }
 
     int count() {
@@ -170,14 +160,13 @@ final class Stripe {
         return table.bytes();
     }
 
-    boolean isInPlace() {
-        return table.inPlace;
-    }
-
     // Writers, with the monitor.
 
     synchronized boolean put(long high, int low, int segment, long packed, Location previous) {
-        Table current = writable();
+        if (filling) {
+            return offer(high, low, RecordOrder.LIVE_PUT, segment, packed, true, previous);
+        }
+        Table current = present();
         int at = current.search(high, low);
         if (at >= 0) {
             previous.set(current.segment(at), current.packed(at));
@@ -189,7 +178,11 @@ final class Stripe {
     }
 
     synchronized boolean remove(long high, int low, Location previous) {
-        int at = writable().search(high, low);
+        if (filling) {
+            // An older put may still be offered.
+            return offer(high, low, RecordOrder.LIVE_TOMBSTONE, 0, 0, true, previous);
+        }
+        int at = present().search(high, low);
         if (at < 0) {
             return false;
         }
@@ -198,12 +191,11 @@ final class Stripe {
     }
 
     synchronized boolean removeIf(long high, int low, int segment, int offset, Location previous) {
-        int at = writable().search(high, low);
+        int at = present().search(high, low);
         if (at < 0 || !standsAt(table, at, segment, offset)) {
             return false;
         }
-        removeAt(at, high, low, previous);
-        return true;
+        return remove(high, low, previous);
     }
 
     private static boolean standsAt(Table current, int at, int segment, int offset) {
@@ -222,23 +214,24 @@ final class Stripe {
     }
 
     synchronized boolean replace(long high, int low, int segment, int offset, int newSegment, int newOffset) {
-        Table current = writable();
+        Table current = present();
         int at = current.search(high, low);
         if (at < 0 || !standsAt(current, at, segment, offset)) {
             return false;
         }
-        overwrite(current, at, newSegment, Location.withOffset(current.packed(at), newOffset), 0);
+        overwrite(current, at, newSegment, Location.withOffset(current.packed(at), newOffset), current.sequence(at));
         return true;
     }
 
     /**
      * Adds a record unless there is a newer one of its key; {@code order} is a {@link RecordOrder}.
      *
+     * @param live whether this is a write, which always wins
      * @param superseded filled with the location of the put that lost, if one did
      * @return whether a put lost; a tombstone that loses is not reported
      */
-    private boolean offer(long high, int low, long order, int segment, long packed, Location superseded) {
-        Table current = writable();
+    private boolean offer(long high, int low, long order, int segment, long packed, boolean live, Location superseded) {
+        Table current = present();
         int at = current.search(high, low);
         if (at < 0) {
             insert(~at, high, low, segment, packed, order);
@@ -248,7 +241,7 @@ final class Stripe {
         long presentOrder = current.sequence(at);
         int presentSegment = current.segment(at);
         long presentPacked = current.packed(at);
-        int newer = RecordOrder.compare(order, segment, packed, presentOrder, presentSegment, presentPacked);
+        int newer = live ? 1 : RecordOrder.compare(order, segment, packed, presentOrder, presentSegment, presentPacked);
         if (newer > 0) {
             overwrite(current, at, segment, packed, order);
             tombstones += RecordOrder.tombstones(order) - RecordOrder.tombstones(presentOrder);
@@ -259,14 +252,20 @@ final class Stripe {
         return newer < 0 && !RecordOrder.isTombstone(order);
     }
 
-    /** The first record allocates a table of {@code slots}. */
+    /** Makes the next batch grow the table to {@code slots}, so that the loading threads share that work. */
     synchronized void expect(int slots) {
-        firstSlots = Math.max(slots, TableShape.slotsFor(1));
+        expectedSlots = slots;
     }
 
     /** Offers a batch of a {@link CompactFeed}. */
     synchronized void offerAll(long[] batch, int count, Location superseded, CompactFeed.Losses losses) {
-        Table current = writable();
+        if (!filling) {
+            throw new IllegalStateException("the filler has finished");
+        }
+        if (count > 0 && present().slots < expectedSlots) {
+            replaceTable(expectedSlots, Math.max(TableShape.tail(expectedSlots), tail()));
+        }
+        Table current = present();
         for (int i = 0; i < count; i++) {
             prefetched += current.prefetch(batch[i * CompactFeed.WORDS]);
         }
@@ -279,76 +278,33 @@ final class Stripe {
                     batch[at + 2],
                     (int) lowAndSegment,
                     batch[at + 3],
+                    false,
                     superseded)) {
                 losses.lost(superseded);
             }
         }
     }
 
-    /** Ends the loading: moves all keys, without tombstones and sequences, to an unused stripe, and closes this one. */
-    synchronized void finishInto(Stripe finished) {
-        Table loaded = writable();
+    /** Drops tombstones and sequences. Readers may use the old table until the next change of a slot. */
+    synchronized void finishFilling() {
+        Table loaded = present();
         int live = count - tombstones;
         boolean sparse = isRoomy(live, loaded.slots);
         if (live > 0 && tombstones == 0 && !sparse) {
-            finished.adopt(loaded.withoutSequences(), live);
-            table = Table.CLOSED;
+            table = loaded.withoutSequences();
             loaded.retireSequences(memory);
-        } else if (live > 0) {
+        } else {
             int slots = sparse ? TableShape.roomyFor(live) : loaded.slots;
-            finished.adopt(loaded.copy(slots, TableShape.tail(slots), false, false, memory), live);
+            table = live == 0 ? Table.EMPTY : loaded.copy(slots, TableShape.tail(slots), false, false, memory);
+            loaded.retire(memory);
         }
-        close();
+        count = live;
+        tombstones = 0;
+        filling = false;
     }
 
-    /**
-     * Copies a table that lies in a file; returns whether there was one. Readers use the old one meanwhile. If it
-     * cannot be read any more it is given up, because each further read of its pages could raise an error of the
-     * platform, at any later point of the thread.
-     *
-     * @throws UncheckedIOException if it cannot be read any more
-     */
-    synchronized boolean copyIfInPlace() {
-        Table current = table;
-        if (current.inPlace && current != Table.UNREADABLE) {
-            table = current.copy(memory);
-            current.retire(memory);
-        }
-        if (table == Table.UNREADABLE) {
-            throw new UncheckedIOException(new IOException(
-                    "a part of the keydir that was whole when the store was opened cannot be read any more"));
-        }
-        return current.inPlace;
-    }
-
-    synchronized TableImage image() {
-        Table current = present();
-        return new TableImage(current.slots, current.homes, count);
-    }
-
-    /** Verifies a table that lies in a file first, because callers make decisions that cannot be undone. */
     synchronized void forEach(int flags, Location into, Consumer<Location> visitor) {
-        writable().forEach(flags, into, visitor);
-    }
-
-    synchronized boolean canHave(int checksum) {
-        return present().canHave(checksum);
-    }
-
-    /** The slots, read-only. */
-    synchronized ByteBuffer bytesOfSlots() {
-        return present().bytesOfSlots();
-    }
-
-    /** Uses a table that the caller is going to fill before anybody reads it; returns where. */
-    synchronized ByteBuffer restore(Table empty, int keys) {
-        adopt(empty, keys);
-        return empty.slotsToFill();
-    }
-
-    private synchronized void adopt(Table filled, int keys) {
-        table = filled;
-        count = keys;
+        present().forEach(flags, into, visitor);
     }
 
     synchronized void close() {
@@ -357,11 +313,6 @@ final class Stripe {
         count = 0;
         tombstones = 0;
         last.retire(memory);
-    }
-
-    private Table writable() {
-        boolean unused = copyIfInPlace();
-        return present();
     }
 
     private Table present() {
@@ -376,7 +327,7 @@ final class Stripe {
     private void insert(int place, long high, int low, int segment, long packed, long sequence) {
         int at = place;
         if (count >= TableShape.limit(table.slots)) {
-            int slots = table.slots == 0 ? firstSlots : TableShape.next(table.slots);
+            int slots = table.slots == 0 ? TableShape.slotsFor(1) : TableShape.next(table.slots);
             replaceTable(slots, Math.max(TableShape.tail(slots), tail()));
             at = ~table.search(high, low);
         }
@@ -426,7 +377,7 @@ final class Stripe {
     /** Replaces the table by a copy of another size. Readers may use the old one until the next change of a slot. */
     private void replaceTable(int slots, int tail) {
         Table old = table;
-        table = old.copy(slots, tail, sequenced, true, memory);
+        table = old.copy(slots, tail, filling, true, memory);
         old.retire(memory);
     }
 

@@ -5,7 +5,6 @@ import java.lang.invoke.VarHandle;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 import java.util.function.Consumer;
-import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -39,9 +38,6 @@ final class Table {
     /** No slots: a stripe that was closed. */
     static final Table CLOSED = new Table(0, 0, ByteBuffer.allocate(0), null);
 
-    /** Replaces a table in a file that cannot be read any more. -1 is not the checksum of an empty table. */
-    static final Table UNREADABLE = new Table(0, 0, ByteBuffer.allocate(0), null, true, -1);
-
     /** The bits of a fingerprint that choose the stripe; they are the same for all slots of a table. */
     static final int STRIPE_BITS = 8;
 
@@ -63,26 +59,14 @@ final class Table {
     /** How many of them are homes; the others are the tail. */
     final int homes;
 
-    /** Whether the table lies in a mapped file, so that it must be copied before any change. */
-    final boolean inPlace;
-
-    /** The checksum of the slots, if the table is {@link #inPlace}. */
-    private final int checksum;
-
     private final int end;
     private final ByteBuffer buffer;
     private final @Nullable ByteBuffer sequences;
 
     private Table(int slots, int homes, ByteBuffer buffer, @Nullable ByteBuffer sequences) {
-        this(slots, homes, buffer, sequences, false, 0);
-    }
-
-    private Table(
-            int slots, int homes, ByteBuffer buffer, @Nullable ByteBuffer sequences, boolean inPlace, int checksum) {
         this.slots = slots;
         this.homes = homes;
-        this.inPlace = inPlace;
-        this.checksum = checksum;
+
         this.end = slots * SLOT;
         this.buffer = buffer;
         this.sequences = sequences;
@@ -206,52 +190,6 @@ final class Table {
         return new Table(slots, homes, buffer, null);
     }
 
-    /** A table of empty slots, to be filled with those of another one. */
-    static Table restored(TableImage image, TableMemory memory) {
-        return allocate(image.slots(), image.homes(), false, memory);
-    }
-
-    /** A table whose slots are there already, in memory that nobody may write to. */
-    static Table inPlace(TableImage image, ByteBuffer slots, int checksum) {
-        return new Table(image.slots(), image.homes(), slots, null, true, checksum);
-    }
-
-    /**
-     * The same slots in the same places, in memory of their own; {@link #UNREADABLE} if they are not those that were
-     * there: a disk failed, and the platform may say so late or never.
-     */
-    Table copy(TableMemory memory) {
-        Table copy = allocate(slots, homes, false, memory);
-        boolean whole = false;
-        try {
-            copy.buffer.put(0, buffer, 0, end);
-            whole = canHave(checksumOf(copy.slotsToFill()));
-            return whole ? copy : UNREADABLE;
-        } catch (InternalError e) {
-            return UNREADABLE;
-        } finally {
-            if (!whole) {
-                copy.retire(memory);
-            }
-        }
-    }
-
-    /** Whether the slots can have this checksum, which is known of those that are {@link #inPlace}. */
-    boolean canHave(int found) {
-        return !inPlace || found == checksum;
-    }
-
-    private static int checksumOf(ByteBuffer bytes) {
-        CRC32C crc = new CRC32C();
-        crc.update(bytes);
-        return (int) crc.getValue();
-    }
-
-    /** The slots, read-only. */
-    ByteBuffer bytesOfSlots() {
-        return slotsToFill().asReadOnlyBuffer();
-    }
-
     /** Shows the locations that have one of these flags, as long as nobody writes. */
     void forEach(int flags, Location into, Consumer<Location> visitor) {
         for (int at = 0; at < end; at += SLOT) {
@@ -260,10 +198,6 @@ final class Table {
                 visitor.accept(into);
             }
         }
-    }
-
-    ByteBuffer slotsToFill() {
-        return buffer.duplicate().position(0).limit(end);
     }
 
     /** Gives the memory back. */

@@ -18,19 +18,8 @@ public interface TableMemory {
     ByteBuffer allocate(int bytes);
 
     /**
-     * Takes charge of memory that already holds a table, and that nobody may write to.
-     *
-     * @param table a read-only buffer of any capacity
-     * @param free frees the memory; called once, when nobody can be reading the table any more
-     * @return the table, valid until {@link #retire}
-     */
-    default ByteBuffer adopt(ByteBuffer table, Runnable free) {
-        throw new UnsupportedOperationException("no keydir is restored here");
-    }
-
-    /**
-     * Takes back a table from {@link #allocate} or {@link #adopt}. The keydir does not refer to it any more, but
-     * readers that entered before may still use it: the owner frees it when all of them have left.
+     * Takes back a table from {@link #allocate}. The keydir does not refer to it any more, but readers that entered
+     * before may still use it: the owner frees it when all of them have left.
      *
      * @param table the same buffer that was returned
      */

@@ -22,6 +22,7 @@ import java.nio.ByteOrder;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 import org.agrona.CloseHelper;
 import org.jspecify.annotations.Nullable;
@@ -52,6 +53,7 @@ public final class ActiveLog implements AutoCloseable {
     private final CopyOnWriteArrayList<SegmentAppender> unsealed = new CopyOnWriteArrayList<>();
 
     // The leader only.
+    private final HintBudget budget = new HintBudget();
     private @Nullable SegmentAppender active;
     private @Nullable SegmentAppender predecessor;
 
@@ -108,7 +110,7 @@ public final class ActiveLog implements AutoCloseable {
         long bytes = group.bytes() + RecordFormat.HEADER_LENGTH;
         try {
             space.admit(bytes, group.hintBytes(), group.puts() == 0);
-            appender = appenderFor(bytes, group.sequence(0));
+            appender = appenderFor(group, bytes);
             appender.reserve(bytes);
             if (space.fullness() == 0) {
                 appender.zeroAhead(bytes); // on a nearly full disk the space is for records
@@ -126,6 +128,7 @@ public final class ActiveLog implements AutoCloseable {
         }
         account(group, appender, from);
         hints.note(group);
+        budget.appended(group.count(), group.hintBytes(), group.bytes());
         return appender.segment();
     }
 
@@ -136,12 +139,13 @@ public final class ActiveLog implements AutoCloseable {
         return Failures.translate("appending to " + directory.path(), e, health);
     }
 
-    private SegmentAppender appenderFor(long bytes, long firstSequence) throws IOException {
+    private SegmentAppender appenderFor(GroupRecords group, long bytes) throws IOException {
+        long firstSequence = group.sequence(0);
         SegmentAppender current = active;
         if (current == null) {
             return beginNext(firstSequence);
         }
-        if (!current.fits(bytes) && !extend(current, bytes)) {
+        if (!budget.admits(group.count(), group.hintBytes()) || (!current.fits(bytes) && !extend(current, bytes))) {
             roll();
             return beginNext(firstSequence);
         }
@@ -162,13 +166,14 @@ public final class ActiveLog implements AutoCloseable {
     }
 
     private long nextLength() {
-        return space.tight() ? sizing.now() : sizing.ofLog();
+        return Math.min(budget.segmentLength(), space.tight() ? sizing.now() : sizing.ofLog());
     }
 
     /** Makes the next segment the active one. */
     private SegmentAppender beginNext(long firstSequence) throws IOException {
         Object begun = events.beginRoll();
         long started = System.nanoTime();
+        budget.awaitSealer();
         SegmentAppender last = predecessor;
         long lastId = last == null ? 0 : last.segment().id();
         long lastLength = last == null ? 0 : last.position();
@@ -199,7 +204,7 @@ public final class ActiveLog implements AutoCloseable {
                 predecessor = last;
             }
         }
-        sealWhatIsLeft();
+        budget.rolled(sealer.seal(List.copyOf(unsealed), this::sealed));
     }
 
     /**
@@ -360,7 +365,7 @@ public final class ActiveLog implements AutoCloseable {
 
     /** Has all unsealed segments sealed, also those for which that failed before. There must be no active segment. */
     public void sealWhatIsLeft() {
-        sealer.seal(List.copyOf(unsealed), this::sealed);
+        CompletableFuture<?> unused = sealer.seal(List.copyOf(unsealed), this::sealed);
     }
 
     /** The segment was sealed: the MANIFEST vouches for it from now on. */

@@ -52,21 +52,29 @@ public final class Sealer {
     /**
      * Seals full segments and calls {@code sealed} for each. If one cannot be sealed, the later ones wait, because a
      * sealed segment vouches for all before it. If there is no memory for the thread, all wait for the next call.
+     *
+     * @return completes when the attempt has ended, successfully or not
      */
-    void seal(List<SegmentAppender> inOrder, Consumer<SegmentAppender> sealed) {
+    CompletableFuture<?> seal(List<SegmentAppender> inOrder, Consumer<SegmentAppender> sealed) {
         try {
             worker.start();
         } catch (OutOfMemoryError e) {
             health.recoverable().failed(Work.SEALS, e);
-            return;
+            return CompletableFuture.completedFuture(null);
         }
+        CompletableFuture<?> ended = new CompletableFuture<>();
         worker.execute(() -> {
-            for (SegmentAppender appender : inOrder) {
-                if (!sealOrStop(appender, sealed)) {
-                    return;
+            try {
+                for (SegmentAppender appender : inOrder) {
+                    if (!sealOrStop(appender, sealed)) {
+                        return;
+                    }
                 }
+            } finally {
+                boolean unused = ended.complete(null);
             }
         });
+        return ended;
     }
 
     /**

@@ -17,6 +17,7 @@ import io.stave.engine.keydir.Fingerprint;
 import io.stave.engine.keydir.KeyHash;
 import io.stave.engine.keydir.KeyRange;
 import io.stave.engine.keydir.Location;
+import io.stave.engine.segments.HintBuilder;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
@@ -337,10 +338,10 @@ final class MergeWorker {
             return;
         }
         try {
-            if (made.distinctKeys()) {
-                context.store().hints().buildOfDistinctKeys(made.listed(), made.records(), made.hint());
-            } else {
-                context.store().hints().build(made.listed(), made.records(), made.hint());
+            HintBuilder hints = context.store().hints();
+            if (!hints.buildOfCopies(
+                    made.listed(), made.records(), made.hint(), made.distinctKeys(), context.cancelled())) {
+                throw new StoreClosedException();
             }
             context.store().space().round().copied(made.hintBytes());
             context.store().health().recoverable().succeeded(Work.HINTS);

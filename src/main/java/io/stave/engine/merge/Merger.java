@@ -24,7 +24,6 @@ import io.stave.engine.io.StoreDirectory;
 import io.stave.engine.log.ActiveLog;
 import io.stave.engine.log.Sealer;
 import io.stave.engine.log.WriteContext;
-import io.stave.engine.segments.KeydirWarmup;
 import io.stave.engine.segments.LiveSegments;
 import io.stave.engine.segments.ManifestEditor;
 import io.stave.engine.segments.Reclaimer;
@@ -57,7 +56,7 @@ public final class Merger {
     private final ManifestEditor manifestEditor;
     private final LiveSegments segments;
     private final KeydirUpdater keydirUpdater;
-    private final KeydirWarmup keydirWarmup;
+    private final Runnable awaitKeydir;
     private final WriteQueue writeQueue;
     private final ActiveLog log;
     private final Sealer sealer;
@@ -79,7 +78,7 @@ public final class Merger {
     public Merger(
             WriteContext store,
             KeydirUpdater keydirUpdater,
-            KeydirWarmup keydirWarmup,
+            Runnable awaitKeydir,
             WriteQueue writeQueue,
             ActiveLog log,
             Sealer sealer,
@@ -92,7 +91,7 @@ public final class Merger {
         this.manifestEditor = store.manifestEditor();
         this.segments = store.segments();
         this.keydirUpdater = keydirUpdater;
-        this.keydirWarmup = keydirWarmup;
+        this.awaitKeydir = awaitKeydir;
         this.writeQueue = writeQueue;
         this.log = log;
         this.sealer = sealer;
@@ -159,6 +158,7 @@ public final class Merger {
 
     /** Returns what {@link #merge} would do now. */
     public MergePlan plan(@Nullable Collection<Long> chosen) {
+        awaitKeydir.run();
         sweeper.sweepAll();
         return inputs.planByHand(chosen);
     }
@@ -192,16 +192,10 @@ public final class Merger {
         }
     }
 
-    /**
-     * Waits until the whole keydir is in memory: a merge drops every record that the keydir does not know, and a
-     * failing disk could make it forget some.
-     */
+    /** Waits for the keydir to be loaded: a merge drops every record that the keydir does not know. */
     private void begin() {
         ensureOpen();
-        if (!keydirWarmup.finish()) {
-            ensureOpen();
-            throw new StoreClosedException();
-        }
+        awaitKeydir.run();
     }
 
     /** Whether a merge is running. */

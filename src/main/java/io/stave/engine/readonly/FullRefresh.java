@@ -5,7 +5,6 @@ import io.stave.engine.common.KeydirMemory;
 import io.stave.engine.common.ProgressMeter;
 import io.stave.engine.format.manifest.ListedSegment;
 import io.stave.engine.format.manifest.Manifest;
-import io.stave.engine.format.manifest.ManifestFile;
 import io.stave.engine.format.segment.ScanResult;
 import io.stave.engine.format.segment.Segment;
 import io.stave.engine.format.segment.SegmentHeader;
@@ -13,25 +12,18 @@ import io.stave.engine.format.segment.SegmentNames;
 import io.stave.engine.io.Mapping;
 import io.stave.engine.io.ReadableFile;
 import io.stave.engine.io.StoreDirectory;
-import io.stave.engine.keydir.CompactKeydir;
 import io.stave.engine.keydir.CompactMaker;
 import io.stave.engine.keydir.KeyHash;
-import io.stave.engine.recovery.KeydirFileReader;
+import io.stave.engine.recovery.KeydirLoad;
 import io.stave.engine.recovery.LogTailer;
-import io.stave.engine.recovery.RecordLoader;
 import io.stave.engine.recovery.Recovery;
-import io.stave.engine.recovery.SegmentLoader;
 import io.stave.engine.segments.LiveSegments;
-import io.stave.engine.segments.SegmentTally;
 import io.stave.engine.segments.UnsealedSegment;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Objects;
 import java.util.function.Consumer;
-import java.util.function.LongFunction;
-import org.jspecify.annotations.Nullable;
 
 /**
  * Loads a view from scratch beside a live writer, as {@link Recovery} does for a store that nobody writes. Writes
@@ -49,7 +41,7 @@ final class FullRefresh {
     private final Consumer<Runnable> retire;
     private final Manifest manifest;
     private final MappedSegments mappedSegments;
-    private final int threads;
+    private final boolean inline;
 
     // What was mapped.
     private final List<ListedSegment> sealed = new ArrayList<>();
@@ -57,16 +49,13 @@ final class FullRefresh {
     private final List<Part> parts = new ArrayList<>();
 
     // What was loaded.
-    private @Nullable SegmentLoader segmentLoader;
-    private boolean keydirRestored;
-    private @Nullable String keydirRejected;
     private int unsealedScanned;
     private long bytesScanned;
 
     /** The synced part of an unsealed segment. */
     private record Part(UnsealedSegment unsealed, long end, Mapping mapping) {}
 
-    /** Frees replaced tables of the keydir through {@code retire}, and reads on {@code threads} threads at most. */
+    /** Frees replaced tables of the keydir through {@code retire}. */
     FullRefresh(
             StoreDirectory directory,
             KeyHash hash,
@@ -74,14 +63,14 @@ final class FullRefresh {
             Consumer<Runnable> retire,
             Manifest manifest,
             MappedSegments mappedSegments,
-            int threads) {
+            boolean inline) {
         this.directory = directory;
         this.hash = hash;
         this.log = log;
         this.retire = retire;
         this.manifest = manifest;
         this.mappedSegments = mappedSegments;
-        this.threads = threads;
+        this.inline = inline;
     }
 
     /**
@@ -110,50 +99,29 @@ final class FullRefresh {
     }
 
     /**
-     * Loads what was mapped.
+     * Loads what was mapped. With more than {@code eagerKeys} keys, the caller must start the rest of the load.
      *
      * @throws io.stave.CorruptionException if something synced does not verify
      */
-    ReadView load(ProgressMeter progress) throws IOException {
+    ReadView load(ProgressMeter progress, long eagerKeys) throws IOException {
         KeydirMemory memory = new KeydirMemory(directory, retire);
+        // Readers always use the compact keydir, whatever the writer has.
+        KeydirLoad.Settings settings = new KeydirLoad.Settings(new CompactMaker(memory), retire, inline, eagerKeys);
+        KeydirLoad load = new KeydirLoad(directory, mappedSegments::open, hash, settings, progress);
         try {
-            CompactMaker maker = new CompactMaker(memory);
-            KeydirFileReader<CompactKeydir> reading =
-                    new KeydirFileReader<>(directory, manifest, maker, progress, threads);
-            KeydirFileReader.Restored<CompactKeydir> restored = reading.read();
-            keydirRestored = restored != null;
-            // Readers always use the compact keydir, whatever the writer has.
-            keydirRejected = reading.ofAnotherKind() ? null : rejectedFor(reading.rejected());
-            RecordLoader<CompactKeydir> loader = new RecordLoader<>(directory, hash, maker.filler());
-            SegmentLoader loading = new SegmentLoader(directory, mappedSegments::open, loader, progress, threads);
-            segmentLoader = loading;
-            if (restored == null) {
-                loader.expect(sealed);
-                loading.load(sealed);
-            }
+            load.loadNow(sealed);
             List<Segment> segments = sealedSegments();
-            segments.addAll(replay(loader));
-            CompactKeydir keydir = restored == null ? loader.finish() : restored.keydir();
-            LongFunction<SegmentTally> tallies = restored == null ? loader::tally : restored.tallies()::get;
-            long version = 0;
-            for (Segment segment : segments) {
-                tallies.apply(segment.id()).addTo(segment);
-                version = Math.max(version, segment.maxSequence());
-            }
+            segments.addAll(replay(load));
+            load.attach(segments);
+            long version =
+                    segments.stream().mapToLong(Segment::maxSequence).max().orElse(0);
             return new ReadView(
-                    manifest, memory, keydir, new LiveSegments(segments), List.copyOf(unsealedSegments), version);
+                    manifest, memory, load, new LiveSegments(segments), List.copyOf(unsealedSegments), version);
         } catch (IOException | RuntimeException | Error e) {
+            load.abandon();
             memory.close();
             throw e;
         }
-    }
-
-    /**
-     * Returns why the file KEYDIR was not used. If a writer has opened the store since, it has deleted the file and
-     * installed a MANIFEST without one, and nothing is wrong.
-     */
-    private @Nullable String rejectedFor(@Nullable String rejected) throws IOException {
-        return rejected == null || ManifestFile.isCurrent(directory, manifest) ? rejected : null;
     }
 
     private UnsealedSegment unsealed(ListedSegment listed) throws IOException {
@@ -178,11 +146,11 @@ final class FullRefresh {
         return segments;
     }
 
-    private List<Segment> replay(RecordLoader<?> loader) throws IOException {
+    private List<Segment> replay(KeydirLoad load) throws IOException {
         List<Segment> segments = new ArrayList<>();
         for (Part part : parts) {
             UnsealedSegment unsealed = part.unsealed;
-            ScanResult result = log.replay(unsealed, part.mapping, part.end, loader.visitor(unsealed.id()));
+            ScanResult result = log.replay(unsealed, part.mapping, part.end, load.visitor(unsealed.id()));
             unsealed.show(part.end, Math.max(unsealed.lastShown(), result.maxSequence()));
             segments.add(Segment.synced(
                     unsealed.header().storeId(),
@@ -202,20 +170,20 @@ final class FullRefresh {
      * only writers do.
      */
     RecoveryReport report(ReadView view, Duration duration) {
-        SegmentLoader loaded = Objects.requireNonNull(segmentLoader, "load first");
+
         return new RecoveryReport(
                 duration,
                 false,
                 true,
                 view.segments().list().size(),
-                keydirRestored,
-                keydirRejected,
-                loaded.fromHints(),
-                loaded.scanned() + unsealedScanned,
+                false,
+                null,
                 0,
-                loaded.bytesScanned() + bytesScanned,
-                view.keydir().count(),
-                loaded.rejected(),
+                unsealedScanned,
+                0,
+                bytesScanned,
+                0,
+                List.of(),
                 List.of(),
                 List.of(),
                 List.of());

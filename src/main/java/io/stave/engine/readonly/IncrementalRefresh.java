@@ -208,7 +208,7 @@ final class IncrementalRefresh {
             overlay.settle(view.keydir(), view.segments());
             reads.show(new ReadPath.View(null, view.keydir(), view.segments()));
         }
-        return new ReadView(manifest, view.memory(), view.keydir(), view.segments(), unsealed(), version);
+        return new ReadView(manifest, view.memory(), view.load(), view.segments(), unsealed(), version);
     }
 
     /** Replaces the mapping first, because the new locations need it. */

@@ -4,7 +4,8 @@ import io.stave.engine.common.KeydirMemory;
 import io.stave.engine.format.manifest.Manifest;
 import io.stave.engine.format.segment.Segment;
 import io.stave.engine.io.Mapping;
-import io.stave.engine.keydir.CompactKeydir;
+import io.stave.engine.keydir.Keydir;
+import io.stave.engine.recovery.KeydirLoad;
 import io.stave.engine.segments.LiveSegments;
 import io.stave.engine.segments.UnsealedSegment;
 import java.util.Collections;
@@ -21,7 +22,7 @@ import java.util.Set;
  *
  * @param manifest the MANIFEST of the view
  * @param memory allocates and frees the tables of the keydir
- * @param keydir the newest record of each key
+ * @param load fills the keydir, possibly in the background
  * @param segments the segments that the keydir points into
  * @param unsealed the unsealed segments by id, including those of which nothing is shown yet
  * @param version the largest version among the records
@@ -29,7 +30,7 @@ import java.util.Set;
 record ReadView(
         Manifest manifest,
         KeydirMemory memory,
-        CompactKeydir keydir,
+        KeydirLoad load,
         LiveSegments segments,
         List<UnsealedSegment> unsealed,
         long version) {
@@ -39,7 +40,17 @@ record ReadView(
      * that had it.
      */
     ReadView notBefore(long shown) {
-        return new ReadView(manifest, memory, keydir, segments, unsealed, Math.max(version, shown));
+        return new ReadView(manifest, memory, load, segments, unsealed, Math.max(version, shown));
+    }
+
+    Keydir keydir() {
+        return load.keydir();
+    }
+
+    /** Frees the keydir. The load must be cancelled, and no reader may be left. */
+    void freeKeydir() {
+        load.abandon();
+        memory.close();
     }
 
     /** The mappings of all segments. */

@@ -1,6 +1,8 @@
 package io.stave.engine.readonly;
 
-import io.stave.engine.keydir.CompactKeydir;
+import io.stave.engine.keydir.Key;
+import io.stave.engine.keydir.KeyRange;
+import io.stave.engine.keydir.Keydir;
 import io.stave.engine.keydir.Location;
 import io.stave.engine.segments.LiveSegments;
 import io.stave.engine.segments.Overlay;
@@ -89,15 +91,16 @@ final class RefreshOverlay implements Overlay {
      * Writes the changes to the keydir while the overlay hides them from readers. Tombstone bytes are counted
      * elsewhere.
      */
-    void settle(CompactKeydir keydir, LiveSegments segments) {
+    void settle(Keydir keydir, LiveSegments segments) {
         Location previous = new Location();
+        Key noKey = new KeyRange(); // readers use the compact keydir, which needs only the fingerprint
         forEach((high, low, at) -> {
             boolean replaced;
             if (at == null) {
-                replaced = keydir.remove(high, low, previous);
+                replaced = keydir.remove(high, low, noKey, previous);
             } else {
                 Objects.requireNonNull(segments.get(at.segment)).addLive(at.length);
-                replaced = keydir.put(high, low, at.segment, at.offset, at.length, at.flags, previous);
+                replaced = keydir.put(high, low, noKey, at.segment, at.offset, at.length, at.flags, previous);
             }
             if (replaced) {
                 segments.removeLive(previous);

@@ -27,11 +27,10 @@ import io.stave.engine.keydir.KeyHash;
 import io.stave.engine.read.BlobFiles;
 import io.stave.engine.read.ReadContext;
 import io.stave.engine.read.ReadPath;
+import io.stave.engine.recovery.KeydirLoad;
 import io.stave.engine.recovery.LogTailer;
 import io.stave.engine.recovery.OrphanFiles;
-import io.stave.engine.recovery.SegmentLoader;
 import io.stave.engine.recovery.UnsealedLog;
-import io.stave.engine.segments.KeydirWarmup;
 import io.stave.engine.segments.ReaderEpoch;
 import io.stave.engine.segments.Reclaimer;
 import io.stave.engine.segments.StoreFiles;
@@ -67,7 +66,6 @@ public final class SecondaryStore {
      */
     private static final int ATTEMPTS = 100;
 
-    public final RecoveryReport report;
     public final ReadPath reads;
     public final EventDispatcher events;
     public final StoreChanges.Store changes;
@@ -87,8 +85,8 @@ public final class SecondaryStore {
     /** Behind this version no change is missing in the view. Raised before the view is shown. */
     private volatile long completeFrom;
 
-    /** Copies the keydir of the present view into memory. Guarded by the lock. */
-    private KeydirWarmup warmup;
+    /** The load of the first view, which has the report of the open. Later views are loaded before they are shown. */
+    private final KeydirLoad firstLoad;
 
     private volatile boolean closed;
 
@@ -109,7 +107,6 @@ public final class SecondaryStore {
             ReaderEpoch epoch,
             LogTailer log,
             ReadView view,
-            RecoveryReport report,
             ExpiryClock clock,
             boolean inline) {
         this.directory = directory;
@@ -118,13 +115,13 @@ public final class SecondaryStore {
         this.reclaimer = reclaimer;
         this.log = log;
         this.view = view;
-        this.report = report;
+
         this.clock = clock;
         this.inline = inline;
-        this.warmup = warmupOf(view);
+        this.firstLoad = view.load();
         this.blobFiles = new BlobFiles(directory, events, true);
         Counters counters = new Counters();
-        this.stats = new StatsReport(counters, report);
+        this.stats = new StatsReport(counters, firstLoad::report);
         ReadContext reading =
                 new ReadContext(directory, hash, view.keydir(), view.segments(), epoch, clock, events, blobFiles);
         this.reads = new ReadPath(reading, counters, new ReadLatency());
@@ -152,10 +149,11 @@ public final class SecondaryStore {
      *
      * @throws NoSuchFileException if there is no store
      */
-    public static SecondaryStore open(StoreDirectory directory, Options options, boolean inline) throws IOException {
+    public static SecondaryStore open(StoreDirectory directory, Options options, boolean inline, long eagerKeys)
+            throws IOException {
         EventDispatcher events = new EventDispatcher(directory.path(), options.listener(), inline);
         try {
-            return open(directory, options, events, inline);
+            return open(directory, options, events, inline, eagerKeys);
         } catch (IOException | RuntimeException | Error e) {
             events.notOpened(null, e);
             events.close();
@@ -164,7 +162,8 @@ public final class SecondaryStore {
     }
 
     private static SecondaryStore open(
-            StoreDirectory directory, Options options, EventDispatcher events, boolean inline) throws IOException {
+            StoreDirectory directory, Options options, EventDispatcher events, boolean inline, long eagerKeys)
+            throws IOException {
         long started = System.nanoTime();
         ReaderEpoch epoch = new ReaderEpoch();
         Reclaimer reclaimer =
@@ -178,36 +177,26 @@ public final class SecondaryStore {
             progress.begin(Phase.INSPECT, 0);
             try (MappedSegments mappedSegments = new MappedSegments(directory)) {
                 FullRefresh load = attempt(directory, manifest, listed -> {
-                    FullRefresh pinned = new FullRefresh(
-                            directory, hash, log, reclaimer::retire, listed, mappedSegments, threads(inline));
+                    FullRefresh pinned =
+                            new FullRefresh(directory, hash, log, reclaimer::retire, listed, mappedSegments, inline);
                     pinned.pin(true);
                     refuseMisplaced(directory, listed);
                     return pinned;
                 });
                 progress.end();
-                ReadView view = withDeletes(load.load(progress));
+                ReadView view = withDeletes(load.load(progress, eagerKeys));
                 mappedSegments.keepMapped(view.mappings());
-                RecoveryReport report = load.report(view, Duration.ofNanos(System.nanoTime() - started));
-                return new SecondaryStore(
-                        directory,
-                        events,
-                        hash,
-                        reclaimer,
-                        epoch,
-                        log,
-                        view,
-                        report,
-                        ExpiryClock.of(options.clock()),
-                        inline);
+                RecoveryReport unused =
+                        view.load().report(load.report(view, Duration.ofNanos(System.nanoTime() - started)));
+                SecondaryStore store = new SecondaryStore(
+                        directory, events, hash, reclaimer, epoch, log, view, ExpiryClock.of(options.clock()), inline);
+                view.load().start(store::loadFailed);
+                return store;
             }
         } catch (IOException | RuntimeException | Error e) {
             giveBack(directory, reclaimer, e);
             throw e;
         }
-    }
-
-    private static int threads(boolean inline) {
-        return inline ? 1 : SegmentLoader.THREADS;
     }
 
     private static void notFreed(StoreDirectory directory, Throwable failure) {
@@ -310,24 +299,24 @@ public final class SecondaryStore {
                 return () -> carryOut(refresh);
             }
         }
+        firstLoad.await(); // it reads the mappings that this refresh will release
         shown.segments().all().forEach(mappedSegments::reuse);
-        FullRefresh load =
-                new FullRefresh(directory, hash, log, reclaimer::retire, manifest, mappedSegments, threads(inline));
+        FullRefresh load = new FullRefresh(directory, hash, log, reclaimer::retire, manifest, mappedSegments, inline);
         load.pin(false);
-        return () -> replace(shown, load.load(new ProgressMeter(RecoveryProgress.NONE)));
+        return () -> replace(shown, load.load(new ProgressMeter(RecoveryProgress.NONE), Long.MAX_VALUE));
     }
 
-    private KeydirWarmup warmupOf(ReadView loaded) {
-        KeydirWarmup begun = new KeydirWarmup(
-                loaded.keydir(),
-                failure -> new StoreLog(directory.path())
-                        .warn(
-                                "a part of the keydir cannot be copied: " + failure
-                                        + ". Some keys cannot be looked up; open it again.",
-                                failure),
-                inline);
-        begun.start();
-        return begun;
+    private void loadFailed(Throwable failure) {
+        if (failure instanceof CorruptionException damage) {
+            events.corruption(damage);
+        }
+        new StoreLog(directory.path())
+                .warn("the keydir could not be loaded, so reads stay slow or fail: " + failure, failure);
+    }
+
+    /** See {@link io.stave.StaveReader#recoveryReport()}. */
+    public RecoveryReport report() {
+        return firstLoad.awaitReport();
     }
 
     private boolean carryOut(IncrementalRefresh refresh) {
@@ -343,13 +332,12 @@ public final class SecondaryStore {
         completeFrom = completeFrom(next);
         reads.show(new ReadPath.View(null, next.keydir(), next.segments()));
         view = next;
-        warmup.end();
-        warmup = warmupOf(next);
+
         halfRefreshed = false;
         List<Mapping> unused = shown.mappingsWithout(next);
         reclaimer.retire(() -> {
             unused.forEach(Mapping::release);
-            shown.memory().close();
+            shown.freeKeydir();
         });
         return true;
     }
@@ -388,6 +376,7 @@ public final class SecondaryStore {
             if (halfRefreshed) {
                 throw new IOException("the last refresh was broken off: refresh again");
             }
+            firstLoad.await();
             new ReadViewWalk(directory, hash, clock, view, reads, blobFiles).walk(visitor);
         } finally {
             refreshing.unlock();
@@ -403,6 +392,7 @@ public final class SecondaryStore {
         refreshing.lock();
         try {
             ensureOpen();
+            firstLoad.await();
             List<Segment> segments = view.segments().list();
             if (refreshed || segments.stream().anyMatch(Segment::holdsExpiries)) {
                 walk(expired);
@@ -420,6 +410,7 @@ public final class SecondaryStore {
 
     public Stats stats() {
         ensureOpen();
+        firstLoad.await();
         ReadView shown = view;
         return stats.of(shown.keydir(), shown.segments(), shown.version());
     }
@@ -432,6 +423,9 @@ public final class SecondaryStore {
 
     /** Refuses new calls, waits for a refresh and for running reads, and frees everything. */
     public void close() throws IOException {
+        if (!refreshing.isHeldByCurrentThread()) {
+            firstLoad.cancel(); // first: a refresh may be waiting for it
+        }
         if (!events.isCurrentThread()) {
             refreshing.lock();
         } else if (!refreshing.tryLock()) {
@@ -457,12 +451,11 @@ public final class SecondaryStore {
         try (directory) {
             if (!closed) {
                 closed = true;
-                warmup.end();
                 reads.close();
                 events.close();
                 if (reclaimer.close()) {
                     view.mappings().forEach(Mapping::release);
-                    view.memory().close();
+                    view.freeKeydir();
                 } else {
                     new StoreLog(directory.path()).warn(Reclaimer.STUCK_READ, null);
                 }

@@ -24,12 +24,12 @@ import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Finds the blobs that the records of a recovered keydir refer to, and deletes the others: a crash has left them of a
- * write that was not committed, or of a deletion. Blobs of uploads that may be resumed stay.
+ * Finds the blobs that the recovered keydir refers to, and the orphans that a crash has left of an uncommitted write or
+ * of a deletion. Blobs of resumable uploads are no orphans.
  *
- * <p>In a store without blobs this only lists the directory.
+ * <p>Only files that exist during the open are considered, so {@link #take} may run while the store is being written.
  */
-final class BlobInventory {
+public final class BlobInventory {
 
     private final StoreDirectory directory;
     private final StoreLog log;
@@ -49,28 +49,38 @@ final class BlobInventory {
      * For a store that nobody writes to yet. Uploads begun before {@code oldestUpload}, in epoch milliseconds, are
      * given up.
      */
-    BlobInventory(StoreDirectory directory, Keydir keydir, LiveSegments segments, long oldestUpload) {
+    BlobInventory(StoreDirectory directory, Keydir keydir, LiveSegments segments, long oldestUpload)
+            throws IOException {
         this.directory = directory;
         this.log = new StoreLog(directory.path());
         this.obsoleteFiles = new ObsoleteFiles(directory);
         this.keydir = keydir;
         this.segments = segments;
         this.oldestUpload = oldestUpload;
-    }
-
-    /** Finds the blobs and deletes the others, whose names are then in {@link #deleted}. */
-    LiveBlobs take() throws IOException {
         for (String name : directory.list()) {
             add(BlobNames.parseBlob(name), files);
             add(BlobNames.parseUpload(name), journals);
         }
+    }
+
+    /** The blobs of live records; complete after {@link #take}. */
+    public LiveBlobs live() {
+        return live;
+    }
+
+    /** Fills {@link #live} from the complete keydir, ends stale uploads, and returns the ids of the orphaned blobs. */
+    public List<Long> take() throws IOException {
         if (!files.isEmpty() || !journals.isEmpty()) {
             RecordReader reader = new RecordReader();
             keydir.forEach(Location.BLOB, location -> refer(location, reader));
             endUploads();
-            deleteOrphans();
         }
-        return live;
+        return files.stream().filter(id -> allKnown && !referred.contains(id)).toList();
+    }
+
+    /** Deletes an orphaned blob during the open. */
+    void deleteBlob(long id) {
+        boolean unused = delete(BlobNames.blob(id));
     }
 
     /** The names of the files that were deleted. */
@@ -82,7 +92,13 @@ final class BlobInventory {
         id.ifPresent(ids::add);
     }
 
+    /** The key cannot change during the visit, so a writer that replaces it later finds its blob in {@link #live}. */
     private void refer(Location location, RecordReader reader) {
+        BlobReference written = live.at(location);
+        if (written != null) {
+            referred.add(written.id()); // setExpiry writes a new record for an old blob
+            return;
+        }
         BlobReference blob = reference(location, reader);
         if (blob == null) {
             allKnown = false;
@@ -143,14 +159,6 @@ final class BlobInventory {
                             + ". The upload is kept as it is, and cannot be resumed meanwhile; see to the disk.",
                     e);
             return true;
-        }
-    }
-
-    private void deleteOrphans() {
-        for (long id : files) {
-            if (allKnown && !referred.contains(id)) {
-                boolean unused = delete(BlobNames.blob(id));
-            }
         }
     }
 

@@ -55,9 +55,7 @@ public final class OrphanFiles {
             listed.add(SegmentNames.segment(segment.id()));
             listed.add(HintFile.name(segment.id()));
         }
-        if (manifest.keydir() != Manifest.NO_KEYDIR) {
-            listed.add(KeydirFile.NAME);
-        }
+        listed.add(StoreFiles.OLD_KEYDIR); // no sign of a crash, and too large to be deleted during the open
         List<String> orphans = new ArrayList<>();
         for (String name : directory.list()) {
             if (StoreFiles.isOurs(name) && !listed.contains(name)) {
@@ -94,7 +92,7 @@ public final class OrphanFiles {
                     ManifestFile.NAME,
                     0,
                     "a manifest that knows of " + name,
-                    "one that reserved segment ids up to " + Long.toHexString(manifest.segmentIdCeiling())
+                    "one that reserved segment ids up to " + manifest.segmentIdCeiling()
                             + ": an older one was put back",
                     "Put the newest MANIFEST back, or restore all files of one backup.");
         }

@@ -46,10 +46,13 @@ public final class RecordLoader<K extends Keydir> {
     private final StoreDirectory directory;
     private final KeyHash hash;
     private final KeydirFiller<K> filler;
+    private final Runnable checkCancelled;
     private final Map<Integer, SegmentTally> tallies = new ConcurrentHashMap<>();
     private final Map<Thread, Worker> workers = new ConcurrentHashMap<>();
 
-    public RecordLoader(StoreDirectory directory, KeyHash hash, KeydirFiller<K> filler) {
+    /** {@code checkCancelled} runs at each record, and throws to end the load. */
+    RecordLoader(StoreDirectory directory, KeyHash hash, KeydirFiller<K> filler, Runnable checkCancelled) {
+        this.checkCancelled = checkCancelled;
         this.directory = directory;
         this.hash = hash;
         this.filler = filler;
@@ -61,11 +64,10 @@ public final class RecordLoader<K extends Keydir> {
     }
 
     /**
-     * Prepares the keydir for about as many keys as these segments have: sealed ones by their hints, others by a
-     * sample. Half of the records in the log are assumed to be of keys that existed before. Called before the first
-     * record is offered.
+     * Estimates the keys in these segments, from their hints or else from a sample. Half of the records in the log are
+     * assumed to overwrite existing keys.
      */
-    public void expect(List<ListedSegment> segments) {
+    long estimate(List<ListedSegment> segments) {
         long entries = 0;
         long guessed = 0;
         RecordEstimate estimate = new RecordEstimate();
@@ -81,7 +83,7 @@ public final class RecordLoader<K extends Keydir> {
                 guessed += records(segment, segment.length(), estimate);
             }
         }
-        filler.expect(entries + Math.min(guessed, MOST_GUESSED));
+        return entries + Math.min(guessed, MOST_GUESSED);
     }
 
     private long records(ListedSegment segment, long length, RecordEstimate estimate) {
@@ -96,7 +98,18 @@ public final class RecordLoader<K extends Keydir> {
     /** Ends the loading, after all threads have ended, and returns the keydir. */
     public K finish() {
         workers.values().forEach(Worker::finish);
-        return filler.finish();
+        workers.clear();
+        return filler.finish(checkCancelled);
+    }
+
+    /** Moves the records that the calling thread has offered into the keydir. */
+    void flush() {
+        worker().feed.flush();
+    }
+
+    /** The same for all threads, none of which may be offering. */
+    void flushAll() {
+        workers.values().forEach(worker -> worker.feed.flush());
     }
 
     private Worker worker() {
@@ -215,6 +228,7 @@ public final class RecordLoader<K extends Keydir> {
                 long offset,
                 int length,
                 long expiry) {
+            checkCancelled.run();
             offered++;
             boolean tombstone = kind == RecordFormat.TOMBSTONE;
             long unused = (tombstone ? worker.tombstoneBytes : worker.liveBytes).getAndAdd(handle, length);

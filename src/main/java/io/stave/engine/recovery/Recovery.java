@@ -20,20 +20,14 @@ import io.stave.engine.io.ReadableFile;
 import io.stave.engine.io.StoreDirectory;
 import io.stave.engine.io.StoreId;
 import io.stave.engine.keydir.KeyHash;
-import io.stave.engine.keydir.Keydir;
-import io.stave.engine.keydir.KeydirMaker;
-import io.stave.engine.segments.LiveBlobs;
 import io.stave.engine.segments.LiveSegments;
 import io.stave.engine.segments.ManifestEditor;
 import io.stave.engine.segments.ObsoleteFiles;
-import io.stave.engine.segments.SegmentTally;
 import io.stave.engine.segments.StoreFiles;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.function.LongFunction;
-import org.jspecify.annotations.Nullable;
 
 /**
  * Opens what is on the disk: inspects it first, then acts (I10).
@@ -48,9 +42,9 @@ public final class Recovery {
     private final StoreDirectory directory;
     private final ObsoleteFiles obsoleteFiles;
     private final ProgressMeter progress;
-    private final KeydirMaker<?> maker;
+    private final KeydirLoad.Settings settings;
     private final Reserve reserve;
-    private final boolean inline;
+
     private final long oldestUpload;
     private final List<String> orphansDeleted = new ArrayList<>();
     private final long started = System.nanoTime();
@@ -59,28 +53,27 @@ public final class Recovery {
      * Creates it.
      *
      * @param reserve gives space for a MANIFEST if the disk has none
-     * @param inline whether the calling thread does all of the work
      * @param oldestUpload uploads that were begun before this time, in epoch milliseconds, are given up
      */
     public Recovery(
             StoreDirectory directory,
             RecoveryProgress progress,
-            KeydirMaker<?> maker,
+            KeydirLoad.Settings settings,
             Reserve reserve,
-            boolean inline,
             long oldestUpload) {
         this.directory = directory;
         this.obsoleteFiles = new ObsoleteFiles(directory);
         this.progress = new ProgressMeter(progress);
-        this.maker = maker;
+        this.settings = settings;
         this.reserve = reserve;
-        this.inline = inline;
+
         this.oldestUpload = oldestUpload;
     }
 
     /**
      * A store that is ready for use.
      *
+     * @param blobs already taken, unless the load is deferred
      * @param left files that are not needed any more, to be deleted in the background
      * @param withoutHint the segments whose hints are to be written in the background
      */
@@ -89,12 +82,11 @@ public final class Recovery {
             long nextSequence,
             long nextSegmentId,
             KeyHash hash,
-            Keydir keydir,
+            KeydirLoad load,
             LiveSegments segments,
-            LiveBlobs blobs,
+            BlobInventory blobs,
             List<String> left,
-            List<ListedSegment> withoutHint,
-            RecoveryReport report) {}
+            List<ListedSegment> withoutHint) {}
 
     /**
      * Recovers the store, or creates it in a directory that holds none.
@@ -102,10 +94,7 @@ public final class Recovery {
      * @throws CorruptionException if something that was once durable is missing or damaged; then nothing was changed
      */
     public Recovered run() throws IOException {
-        return recover(maker);
-    }
 
-    private <K extends Keydir> Recovered recover(KeydirMaker<K> maker) throws IOException {
         boolean created = !directory.exists(ManifestFile.NAME);
         if (created) {
             StoreFiles.refuseOrphans(directory);
@@ -113,47 +102,57 @@ public final class Recovery {
         }
         Manifest manifest = ManifestFile.read(directory);
         KeyHash hash = new KeyHash(manifest.secret().first(), manifest.secret().second());
-        boolean clean = manifest.segments().stream().allMatch(ListedSegment::isSealed);
-        RecoveryInspection inspection = new RecoveryInspection(
-                directory, manifest, progress, inline, maker.form().holdsKeys());
-        KeydirFileReader<K> reading =
-                new KeydirFileReader<>(directory, manifest, maker, progress, inline ? 1 : SegmentLoader.THREADS);
-        KeydirFileReader.Restored<K> restored = reading.read();
-        RecordLoader<K> loader = new RecordLoader<>(directory, hash, maker.filler());
-        RecoveryPlan plan = restored == null ? inspection.inspect(loader) : inspection.inspectFiles();
-        Manifest next = act(plan, manifest);
-        Keydir keydir = restored == null ? loader.finish() : restored.keydir();
-        LiveSegments segments = map(next.storeId(), plan, restored == null ? loader::tally : restored.tallies()::get);
-        BlobInventory inventory = new BlobInventory(directory, keydir, segments, oldestUpload);
-        LiveBlobs blobs;
+        KeydirLoad load = new KeydirLoad(
+                directory, segment -> directory.open(SegmentNames.segment(segment.id())), hash, settings, progress);
         try {
-            blobs = inventory.take();
+            return recover(manifest, hash, load, created);
         } catch (IOException | RuntimeException | Error e) {
-            segments.list().forEach(segment -> segment.mapping().release());
+            load.abandon();
             throw e;
         }
-        orphansDeleted.addAll(inventory.deleted());
-        progress.end();
-        return new Recovered(
-                next,
-                manifest.sequenceCeiling() + 1,
-                manifest.segmentIdCeiling() + 1,
-                hash,
-                keydir,
-                segments,
-                blobs,
-                manifest.keydir() == Manifest.NO_KEYDIR ? List.of() : List.of(KeydirFile.NAME),
-                plan.segments().stream()
-                        .filter(segment -> plan.withoutHint().contains(segment.id()))
-                        .toList(),
-                report(plan, created, clean, keydir.count(), restored != null, reading.rejected()));
+    }
+
+    private Recovered recover(Manifest manifest, KeyHash hash, KeydirLoad load, boolean created) throws IOException {
+        boolean clean = manifest.segments().stream().allMatch(ListedSegment::isSealed);
+        RecoveryPlan plan = new RecoveryInspection(directory, manifest, progress).inspect(load);
+        Manifest next = act(plan, manifest);
+        List<Segment> mapped = new ArrayList<>();
+        try {
+            map(next.storeId(), plan, mapped, !load.isDeferred());
+            load.attach(mapped);
+            LiveSegments segments = new LiveSegments(mapped);
+            BlobInventory blobs = new BlobInventory(directory, load.keydir(), segments, oldestUpload);
+            if (!load.isDeferred()) {
+                blobs.take().forEach(blobs::deleteBlob);
+                orphansDeleted.addAll(blobs.deleted());
+            }
+            progress.end();
+            RecoveryReport unused = load.report(report(plan, created, clean));
+            List<ListedSegment> withoutHint = new ArrayList<>(load.withoutHint());
+            plan.segments().stream()
+                    .filter(segment -> plan.unsealed().contains(segment.id()))
+                    .forEach(withoutHint::add);
+            return new Recovered(
+                    next,
+                    manifest.sequenceCeiling() + 1,
+                    manifest.segmentIdCeiling() + 1,
+                    hash,
+                    load,
+                    segments,
+                    blobs,
+                    directory.exists(StoreFiles.OLD_KEYDIR) ? List.of(StoreFiles.OLD_KEYDIR) : List.of(),
+                    withoutHint);
+        } catch (IOException | RuntimeException | Error e) {
+            mapped.forEach(segment -> segment.mapping().release());
+            throw e;
+        }
     }
 
     private Manifest act(RecoveryPlan plan, Manifest manifest) throws IOException {
         progress.begin(Phase.ACT, 0);
         for (ListedSegment segment : plan.segments()) {
             if (plan.unsealed().contains(segment.id())) {
-                cut(SegmentNames.segment(segment.id()), segment.length());
+                cut(directory, SegmentNames.segment(segment.id()), segment.length());
             }
         }
         Manifest next = manifest.withSegments(plan.segments())
@@ -171,7 +170,7 @@ public final class Recovery {
      * Truncates and fsyncs a segment. Windows refuses to truncate a file that a reader has mapped. The tail then stays
      * until a later open; it is never read, because the MANIFEST records the length of a sealed segment.
      */
-    private void cut(String name, long length) throws IOException {
+    private static void cut(StoreDirectory directory, String name, long length) throws IOException {
         try {
             directory.truncate(name, length);
         } catch (FileInUseException e) {
@@ -195,33 +194,13 @@ public final class Recovery {
         return obsoleteFiles.delete(name);
     }
 
-    private LiveSegments map(StoreId storeId, RecoveryPlan plan, LongFunction<SegmentTally> tallies)
-            throws IOException {
-        List<Segment> segments = new ArrayList<>();
-        try {
-            mapAll(storeId, plan, tallies, segments);
-            return new LiveSegments(segments);
-        } catch (IOException | RuntimeException | Error e) {
-            segments.forEach(segment -> segment.mapping().release());
-            throw e;
-        }
-    }
-
-    private void mapAll(StoreId storeId, RecoveryPlan plan, LongFunction<SegmentTally> tallies, List<Segment> segments)
-            throws IOException {
+    private void map(StoreId storeId, RecoveryPlan plan, List<Segment> segments, boolean trim) throws IOException {
         for (ListedSegment listed : plan.segments()) {
-            String name = SegmentNames.segment(listed.id());
-            boolean slack;
-            try (ReadableFile file = directory.open(name)) {
-                // Not files of another store, which a checkpoint may share: they may be mapped there, zeros included.
-                slack = listed.storeId().equals(storeId) && file.length() > listed.length();
+            if (trim) {
+                trim(directory, storeId, listed);
             }
-            if (slack) {
-                // Cuts off the zeros that the writer has written ahead.
-                cut(name, listed.length());
-            }
-            try (ReadableFile file = directory.open(name)) {
-                Segment segment = Segment.sealed(
+            try (ReadableFile file = directory.open(SegmentNames.segment(listed.id()))) {
+                segments.add(Segment.sealed(
                         listed.storeId(),
                         listed.id(),
                         file.map(listed.length()),
@@ -229,33 +208,41 @@ public final class Recovery {
                         listed.digest(),
                         listed.minSequence(),
                         listed.maxSequence(),
-                        listed.damaged());
-                segments.add(segment);
-                tallies.apply(listed.id()).addTo(segment);
+                        listed.damaged()));
             }
         }
     }
 
-    private RecoveryReport report(
-            RecoveryPlan plan,
-            boolean created,
-            boolean clean,
-            long keys,
-            boolean keydirRestored,
-            @Nullable String keydirRejected) {
+    /**
+     * Cuts off the zeros that the last writer has left after the end of a sealed segment. Each cut costs an fsync, so a
+     * large store does this when its keydir is loaded.
+     */
+    public static void trim(StoreDirectory directory, StoreId storeId, ListedSegment listed) throws IOException {
+        String name = SegmentNames.segment(listed.id());
+        boolean slack;
+        try (ReadableFile file = directory.open(name)) {
+            // Not files of another store, which a checkpoint may share: they may be mapped there, zeros included.
+            slack = listed.storeId().equals(storeId) && file.length() > listed.length();
+        }
+        if (slack) {
+            cut(directory, name, listed.length());
+        }
+    }
+
+    private RecoveryReport report(RecoveryPlan plan, boolean created, boolean clean) {
         return new RecoveryReport(
                 Duration.ofNanos(System.nanoTime() - started),
                 created,
                 clean,
                 plan.segments().size(),
-                keydirRestored,
-                keydirRejected,
-                plan.fromHints(),
+                false,
+                null,
+                0,
                 plan.scanned(),
                 plan.unsealed().size(),
                 plan.bytesScanned(),
-                keys,
-                plan.rejected(),
+                0,
+                List.of(),
                 plan.cuts(),
                 plan.behindCut(),
                 orphansDeleted);

@@ -5,7 +5,9 @@ import io.stave.RecoveryProgress.Phase;
 import io.stave.RecoveryReport.RejectedHint;
 import io.stave.engine.common.Parallel;
 import io.stave.engine.common.ProgressMeter;
+import io.stave.engine.format.hint.BadHintException;
 import io.stave.engine.format.hint.HintFile;
+import io.stave.engine.format.hint.HintReader;
 import io.stave.engine.format.manifest.ListedSegment;
 import io.stave.engine.format.segment.ScanResult;
 import io.stave.engine.io.ReadableFile;
@@ -13,9 +15,8 @@ import io.stave.engine.io.StoreDirectory;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Collections;
+import java.util.Comparator;
 import java.util.List;
-import java.util.Set;
-import java.util.TreeSet;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
 
@@ -23,13 +24,10 @@ import java.util.concurrent.atomic.AtomicLong;
  * Loads sealed segments into the keydir, in parallel and in any order: from their hints, or by reading segments whose
  * hint is missing or wrong. Writes nothing.
  */
-public final class SegmentLoader {
+final class SegmentLoader {
 
     /** The name of the threads that open a store. */
     static final String THREAD = "stave-recover";
-
-    /** One for each processor. */
-    public static final int THREADS = Runtime.getRuntime().availableProcessors();
 
     private final StoreDirectory directory;
     private final SealedFiles.Opener files;
@@ -39,25 +37,16 @@ public final class SegmentLoader {
     private final boolean byKeys;
 
     private final List<RejectedHint> rejected = Collections.synchronizedList(new ArrayList<>());
-    private final Set<Long> withoutHint = Collections.synchronizedSet(new TreeSet<>());
+    private final List<ListedSegment> withoutHint = Collections.synchronizedList(new ArrayList<>());
     private final AtomicInteger fromHints = new AtomicInteger();
     private final AtomicInteger scanned = new AtomicInteger();
     private final AtomicLong bytesScanned = new AtomicLong();
 
     /**
-     * Looks for hints in {@code directory}, and reads segments through {@code files}, on {@code threads} threads at
-     * most.
+     * Reads hints from {@code directory} and segments through {@code files}.
+     *
+     * @param byKeys whether the keydir holds whole keys, so that a hint must list keys that share a fingerprint
      */
-    public SegmentLoader(
-            StoreDirectory directory,
-            SealedFiles.Opener files,
-            RecordLoader<?> loader,
-            ProgressMeter progress,
-            int threads) {
-        this(directory, files, loader, progress, threads, false);
-    }
-
-    /** Also says whether the keydir holds whole keys: then a hint must not lack those that share a fingerprint. */
     SegmentLoader(
             StoreDirectory directory,
             SealedFiles.Opener files,
@@ -79,15 +68,6 @@ public final class SegmentLoader {
         void load() throws IOException;
     }
 
-    /**
-     * Loads the segments and returns when all are loaded.
-     *
-     * @throws CorruptionException if one is missing, or a scan finds damage
-     */
-    public void load(List<ListedSegment> sealed) throws IOException {
-        load(sealed, List.of(), 0);
-    }
-
     /** Loads the segments and, beginning with these, other parts of {@code bytes} bytes. */
     void load(List<ListedSegment> sealed, List<Part> others, long bytes) throws IOException {
         List<Part> parts = new ArrayList<>(others);
@@ -100,31 +80,34 @@ public final class SegmentLoader {
     }
 
     /** The hints that exist and could not be used. */
-    public List<RejectedHint> rejected() {
+    List<RejectedHint> rejected() {
         return List.copyOf(rejected);
     }
 
-    /** The ids of the segments without a usable hint. */
-    Set<Long> withoutHint() {
-        return withoutHint;
+    /** The segments whose hint must be written again, by id. */
+    List<ListedSegment> withoutHint() {
+        return withoutHint.stream()
+                .sorted(Comparator.comparingLong(ListedSegment::id))
+                .toList();
     }
 
     /** How many segments were loaded from their hints. */
-    public int fromHints() {
+    int fromHints() {
         return fromHints.get();
     }
 
     /** How many segments were read. */
-    public int scanned() {
+    int scanned() {
         return scanned.get();
     }
 
     /** The bytes of those. */
-    public long bytesScanned() {
+    long bytesScanned() {
         return bytesScanned.get();
     }
 
-    private void load(ListedSegment segment) throws IOException {
+    /** Loads one segment on the calling thread. */
+    void load(ListedSegment segment) throws IOException {
         SealedFiles.check(files, segment);
         String unusable = loader.loadHint(segment, byKeys);
         if (RecordLoader.MAY_LACK_KEYS.equals(unusable) && !verifies(segment)) {
@@ -132,11 +115,14 @@ public final class SegmentLoader {
         }
         if (unusable == null) {
             fromHints.incrementAndGet();
+            if (!indexAndFilterVerify(segment)) {
+                withoutHint.add(segment);
+            }
         } else {
             if (!RecordLoader.MAY_LACK_KEYS.equals(unusable) && isThere(HintFile.name(segment.id()))) {
                 rejected.add(new RejectedHint(HintFile.name(segment.id()), unusable));
             }
-            withoutHint.add(segment.id());
+            withoutHint.add(segment);
             scan(segment);
         }
         progress.advance(segment.length());
@@ -147,6 +133,15 @@ public final class SegmentLoader {
             ScanResult unused = SealedFiles.scan(file, segment, record -> {});
             return true;
         } catch (CorruptionException e) {
+            return false;
+        }
+    }
+
+    private boolean indexAndFilterVerify(ListedSegment segment) {
+        try (HintReader hint =
+                HintReader.open(directory, segment.storeId(), segment.id(), segment.length(), segment.digest())) {
+            return hint.indexAndFilterVerify();
+        } catch (BadHintException e) {
             return false;
         }
     }

@@ -61,7 +61,7 @@ public final class HintBuilder {
     public HintBuilder(StoreDirectory directory, KeyHash hash, KeydirMaker<?> keydirs) {
         this.directory = directory;
         this.hash = hash;
-        this.byKeys = keydirs.form().holdsKeys() ? keydirs : null;
+        this.byKeys = keydirs.holdsKeys() ? keydirs : null;
     }
 
     /** Collects the entries of a segment that begins now. */
@@ -97,12 +97,7 @@ public final class HintBuilder {
      * @throws IOException if that fails, for want of memory too
      */
     public boolean build(ListedSegment sealed, long records, BooleanSupplier stop) throws IOException {
-        try {
-            from(sealed, records, emptyBuffer(), source -> choose(sealed, records, stopping(source, stop)));
-            return true;
-        } catch (StoppedException e) {
-            return false;
-        }
+        return buildOfCopies(sealed, records, emptyBuffer(), false, stop);
     }
 
     private static Source stopping(Source source, BooleanSupplier stop) {
@@ -158,12 +153,26 @@ public final class HintBuilder {
     }
 
     /**
-     * Writes the hint of a segment with {@code records} records, no two of them of the same key.
+     * Writes the hint of a merge output with {@code records} records, unless {@code stop} returns true first.
      *
-     * @throws IOException if that fails
+     * @param distinctKeys whether no two records have the same key, which saves a pass
+     * @return whether the hint was written
      */
-    public void buildOfDistinctKeys(ListedSegment sealed, long records, HintBuffer buffer) throws IOException {
-        from(sealed, records, buffer, source -> write(sealed, records, source, offset -> true));
+    public boolean buildOfCopies(
+            ListedSegment sealed, long records, HintBuffer buffer, boolean distinctKeys, BooleanSupplier stop)
+            throws IOException {
+        try {
+            from(sealed, records, buffer, source -> {
+                if (distinctKeys) {
+                    write(sealed, records, stopping(source, stop), offset -> true);
+                } else {
+                    choose(sealed, records, stopping(source, stop));
+                }
+            });
+            return true;
+        } catch (StoppedException e) {
+            return false;
+        }
     }
 
     /** Sees a record. */

@@ -43,6 +43,11 @@ public final class LiveBlobs {
         empty = false;
     }
 
+    /** Returns the blob that the record at a location refers to, or null. */
+    public synchronized @Nullable BlobReference at(Location location) {
+        return byPlace.get(place(location.segment, location.offset));
+    }
+
     /** Called before the keydir points at the copy of a record; returns whether the record refers to a blob. */
     public synchronized boolean addCopy(Location original, int handle, int offset) {
         BlobReference blob = byPlace.get(place(original.segment, original.offset));

@@ -17,7 +17,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.function.BooleanSupplier;
-import java.util.function.LongToIntFunction;
 import java.util.function.UnaryOperator;
 
 /**
@@ -193,19 +192,11 @@ public final class ManifestEditor {
         edit(m -> m.segment(id).map(listed -> m.with(listed.withDamage())).orElse(m));
     }
 
-    /**
-     * Gives back what was reserved and not used; no sequence above {@code lastSequence} was used.
-     *
-     * @param keydir writes the keydir for the MANIFEST of a generation; returns the checksum of the file, or
-     *     {@link Manifest#NO_KEYDIR}
-     */
-    public synchronized void closeCleanly(long lastSequence, LongToIntFunction keydir) {
-        edit(m -> {
-            Manifest last = m.withSequenceCeiling(lastSequence)
-                    .withSegmentIdCeiling(nextSegmentId - 1)
-                    .withHistory(m.history().extendedTo(lastSequence));
-            return last.withKeydir(keydir.applyAsInt(last.generation()));
-        });
+    /** Releases the reserved sequences and ids that were not used; {@code lastSequence} is the highest one in use. */
+    public synchronized void closeCleanly(long lastSequence) {
+        edit(m -> m.withSequenceCeiling(lastSequence)
+                .withSegmentIdCeiling(nextSegmentId - 1)
+                .withHistory(m.history().extendedTo(lastSequence)));
     }
 
     private static Manifest replace(Manifest manifest, Collection<Long> gone, List<ListedSegment> come) {

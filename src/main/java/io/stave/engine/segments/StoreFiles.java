@@ -2,7 +2,6 @@ package io.stave.engine.segments;
 
 import io.stave.CorruptionException;
 import io.stave.engine.format.blob.BlobNames;
-import io.stave.engine.format.manifest.Manifest;
 import io.stave.engine.format.manifest.ManifestFile;
 import io.stave.engine.format.segment.SegmentNames;
 import io.stave.engine.io.StoreDirectory;
@@ -16,6 +15,9 @@ public final class StoreFiles {
      * which deletes this file. Without a MANIFEST it is an unfinished one, which may be deleted.
      */
     public static final String CHECKPOINT = "CHECKPOINT";
+
+    /** A copy of the keydir that releases up to 0.3 wrote at a clean close. It is never read, only deleted. */
+    public static final String OLD_KEYDIR = "KEYDIR";
 
     private StoreFiles() {}
 
@@ -56,7 +58,7 @@ public final class StoreFiles {
     public static boolean isOurs(String name) {
         return isData(name)
                 || name.equals("MANIFEST.tmp")
-                || name.equals(Manifest.KEYDIR_FILE)
+                || name.equals(OLD_KEYDIR)
                 || name.equals(CHECKPOINT)
                 || name.matches("[0-9a-f]{16}\\.(seg|hint|blob)\\.tmp")
                 || name.matches("memory-.*\\.tmp");

@@ -17,6 +17,7 @@ import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.function.LongPredicate;
 import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Writes the file STATS each second in which a figure has changed. A rename replaces the old one, so that other
@@ -38,7 +39,7 @@ public final class StatsFile {
     private final StoreDirectory directory;
     private final StoreLog log;
     private final RecoverableErrors errors;
-    private final Supplier<Stats> stats;
+    private final Supplier<@Nullable Stats> stats;
     private final LongPredicate room;
     private final BackgroundErrorHandler health;
     private final boolean inline;
@@ -51,11 +52,12 @@ public final class StatsFile {
     /**
      * Creates it; nothing is written before {@link #start}.
      *
+     * @param stats returns null while the keydir is loading
      * @param room whether the disk has so many bytes for the file
      */
     public StatsFile(
             StoreDirectory directory,
-            Supplier<Stats> stats,
+            Supplier<@Nullable Stats> stats,
             LongPredicate room,
             BackgroundErrorHandler health,
             boolean inline) {
@@ -107,7 +109,10 @@ public final class StatsFile {
         }
         try {
             directory.keepLock(); // each second, for a store that only appends would not notice
-            replace(stats.get());
+            Stats now = stats.get();
+            if (now != null) {
+                replace(now);
+            }
             errors.succeeded(Work.STATS);
         } catch (LockLostException e) {
             health.fail(e);

@@ -15,6 +15,7 @@ import io.stave.engine.snapshot.Snapshots;
 import io.stave.engine.write.WriteQueue;
 import java.time.Instant;
 import java.util.List;
+import java.util.function.Supplier;
 
 /** Collects the figures of all parts. */
 public final class StatsReport {
@@ -27,10 +28,10 @@ public final class StatsReport {
 
     private final long opened = System.nanoTime();
     private final Counters counters;
-    private final RecoveryReport recovery;
+    private final Supplier<RecoveryReport> recovery;
 
     /** For one store, as it is being opened. */
-    public StatsReport(Counters counters, RecoveryReport recovery) {
+    public StatsReport(Counters counters, Supplier<RecoveryReport> recovery) {
         this.counters = counters;
         this.recovery = recovery;
     }
@@ -101,7 +102,7 @@ public final class StatsReport {
                 snapshots,
                 backPressure,
                 list,
-                recovery);
+                recovery.get());
     }
 
     private static Stats.Space space(LiveSegments segments, List<SegmentStats> list, long pinnedBySnapshots) {

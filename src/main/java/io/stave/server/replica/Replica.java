@@ -2,6 +2,7 @@ package io.stave.server.replica;
 
 import io.stave.Durability;
 import io.stave.Options;
+import io.stave.RecoveryReport;
 import io.stave.Stave;
 import io.stave.StaveException;
 import io.stave.StoreListener;
@@ -119,6 +120,7 @@ public final class Replica extends AbstractReplica {
         Stave opened =
                 directory.apply(Options.defaults().durability(Durability.OS).clock(clock));
         try {
+            awaitKeydir(opened);
             ReplicaState found = ReplicaState.of(opened);
             if (found.index() == 0 && opened.stats().keys() > 0) {
                 throw new ServiceException(Reason.DAMAGED, "its store is no replica's");
@@ -130,6 +132,11 @@ public final class Replica extends AbstractReplica {
             opened.close();
             throw e;
         }
+    }
+
+    /** Event loops read a store's statistics, which would block while a large store loads its keydir. */
+    public static void awaitKeydir(Stave store) {
+        RecoveryReport unused = store.recoveryReport();
     }
 
     private static long earliestDivision(Stave store) {

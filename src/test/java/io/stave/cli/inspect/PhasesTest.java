@@ -42,7 +42,7 @@ class PhasesTest {
         phases.progress(Phase.INSPECT, 0, 0);
         pass(2);
         phases.progress(Phase.INSPECT, 0, 0);
-        pass(40); // reads KEYDIR, and then tells of it
+        pass(40); // loads a hint before it reports progress
         phases.progress(Phase.LOAD, 0, 7);
         phases.progress(Phase.LOAD, 7, 7);
         pass(3); // replays the log
@@ -71,23 +71,18 @@ class PhasesTest {
         try (Stave store = Stave.open(directory.resolve("store"))) {
             store.put(new byte[] {1}, new byte[] {2});
         }
-        for (boolean keydir : List.of(true, false)) {
-            Phases phases = new Phases(progress);
-            try (ReadOnlyStave store = Stave.openReadOnly(
-                    directory.resolve("store"), Options.defaults().recoveryProgress(phases))) {
-                double took = store.recoveryReport().duration().toNanos() / 1e6;
-                List<StoreFindings.Phase> list =
-                        phases.of(store.recoveryReport().duration());
-                assertEquals(
-                        List.of("inspect", "load"),
-                        list.stream().map(StoreFindings.Phase::name).toList());
-                double sum =
-                        list.stream().mapToDouble(StoreFindings.Phase::millis).sum();
-                assertEquals(took, sum, 1e-3, () -> "with a keydir: " + keydir);
-                assertTrue(list.stream().allMatch(phase -> phase.millis() >= 0), list::toString);
-                assertEquals(keydir, store.recoveryReport().keydirRestored());
-            }
-            assertTrue(directory.resolve("store/KEYDIR").toFile().delete() == keydir);
+
+        Phases phases = new Phases(progress);
+        try (ReadOnlyStave store = Stave.openReadOnly(
+                directory.resolve("store"), Options.defaults().recoveryProgress(phases))) {
+            double took = store.recoveryReport().duration().toNanos() / 1e6;
+            List<StoreFindings.Phase> list = phases.of(store.recoveryReport().duration());
+            assertEquals(
+                    List.of("inspect", "load"),
+                    list.stream().map(StoreFindings.Phase::name).toList());
+            double sum = list.stream().mapToDouble(StoreFindings.Phase::millis).sum();
+            assertEquals(took, sum, 1e-3);
+            assertTrue(list.stream().allMatch(phase -> phase.millis() >= 0), list::toString);
         }
     }
 }

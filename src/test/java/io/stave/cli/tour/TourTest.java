@@ -119,17 +119,16 @@ class TourTest {
     }
 
     @Test
-    void theStoreIsOpenedAfterTheKillAsClosedFromHintsAndWithoutThem() {
+    void storeIsOpenedAfterKillWithHintsAndWithout() {
         List<Tour.Opening> openings = result.openings();
-        assertEquals(4, openings.size());
+        assertEquals(3, openings.size());
         assertFalse(openings.get(0).report().clean());
         assertTrue(openings.get(1).report().clean());
-        assertTrue(openings.get(1).report().keydirRestored(), openings.get(1).report()::describe);
-        assertEquals(0, openings.get(1).report().segmentsFromHints());
-        assertTrue(openings.get(2).report().segmentsFromHints() > 0);
-        assertEquals(0, openings.get(2).report().segmentsScanned());
-        assertEquals(0, openings.get(3).report().segmentsFromHints());
-        assertTrue(openings.get(3).report().segmentsScanned() > 0);
+
+        assertTrue(openings.get(1).report().segmentsFromHints() > 0);
+        assertEquals(0, openings.get(1).report().segmentsScanned());
+        assertEquals(0, openings.get(2).report().segmentsFromHints());
+        assertTrue(openings.get(2).report().segmentsScanned() > 0);
     }
 
     @Test

@@ -27,17 +27,16 @@ import org.junit.jupiter.api.Test;
 /** An open deletes the blobs that no record refers to, and no other one. */
 class BlobInventoryTest extends BlobStore {
 
-    /** With the keydir, with hints and with neither. */
+    /** With and without hints. */
     @Test
     void whateverAnOpenReadsItKnowsTheBlobs() throws IOException {
         store.put(KEY, bytes(1, 3000));
         store.put(OTHER, bytes(2, 3000));
         store.put(OTHER, bytes(3, 2000));
-        for (String suffix : List.of("none", "KEYDIR", ".hint")) {
+        for (String suffix : List.of("none", ".hint")) {
             closeStore();
             for (String name : directory.list()) {
-                boolean shortcut = name.endsWith(suffix) || (suffix.equals(".hint") && name.equals("KEYDIR"));
-                boolean unused = shortcut && directory.delete(name);
+                boolean unused = name.endsWith(suffix) && directory.delete(name);
             }
             open();
             assertEquals(2, blobs().size());

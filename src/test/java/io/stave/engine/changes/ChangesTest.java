@@ -23,7 +23,6 @@ import io.stave.WriteOptions;
 import io.stave.engine.Engine;
 import io.stave.engine.Inside;
 import io.stave.engine.ReadOnlyEngine;
-import io.stave.engine.format.manifest.Manifest;
 import io.stave.engine.format.manifest.ManifestFile;
 import io.stave.engine.io.CrashState;
 import io.stave.engine.io.SimulatedDirectory;
@@ -352,7 +351,7 @@ class ChangesTest {
         ByteBuffer file = ByteBuffer.wrap(manifest).order(ByteOrder.LITTLE_ENDIAN);
         int end = manifest.length - 4;
         file.putLong(28, file.getLong(28) + 1).putInt(60, crc(manifest, 60));
-        file.putInt(end - 4, Manifest.NO_KEYDIR).putInt(end, crc(manifest, end));
+        file.putInt(end - 4, 0).putInt(end, crc(manifest, end));
         return manifest;
     }
 

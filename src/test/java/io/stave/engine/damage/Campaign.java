@@ -119,6 +119,7 @@ final class Campaign {
         Judge judge = new Judge(cases.apply(number));
         if (reads) {
             this.reads.get(judge.read()).incrementAndGet();
+            judge.readFromHints();
         }
         writes.get(judge.write(goesOn)).incrementAndGet();
     }

@@ -84,6 +84,20 @@ final class Judge {
     }
 
     /**
+     * Opens it like a large store, which serves from its hints. Damage that an eager open refuses may then show only
+     * when a key is read, but no wrong value ever does.
+     */
+    void readFromHints() {
+        SimulatedDirectory disk = store.disk();
+        try (ReadOnlyStave open = ReadOnlyEngine.open(guarded(disk), Story.OPTIONS, true, 0)) {
+            int unused = state(Sight.of(open, image.keys()));
+        } catch (StaveException e) {
+            checkRefusal(e);
+        }
+        demand(disk.leaks().isEmpty(), "not released: " + disk.leaks());
+    }
+
+    /**
      * Opens it for writing.
      *
      * @param goesOn whether to go on with what was opened, or to mend what was refused

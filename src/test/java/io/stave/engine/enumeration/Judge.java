@@ -9,6 +9,7 @@ import io.stave.SegmentStats;
 import io.stave.Stave;
 import io.stave.StoreFullException;
 import io.stave.engine.Engine;
+import io.stave.engine.Inside;
 import io.stave.engine.ReadOnlyEngine;
 import io.stave.engine.format.manifest.ManifestFile;
 import io.stave.engine.io.CrashState;
@@ -16,7 +17,6 @@ import io.stave.engine.io.SimulatedDirectory;
 import io.stave.engine.model.Held;
 import io.stave.engine.model.Keys;
 import io.stave.engine.model.StoreModel;
-import io.stave.engine.recovery.KeydirFile;
 import io.stave.engine.support.TestClock;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -145,22 +145,27 @@ final class Judge {
         assertTrue(report.clean() && (report.segmentsScanned() == 0 || tight), report::describe);
     }
 
-    /**
-     * Recovery by hints, as far as there are any, equals recovery by scanning everything, and the keydir as it was
-     * closed.
-     */
+    /** Recovery from hints must equal recovery by scanning every segment. */
     private void recoverByScan(Stave recovered, Map<Integer, Held> contents) throws IOException {
-        List<String> hints = new ArrayList<>(
-                left.list().stream().filter(name -> name.endsWith(".hint")).toList());
-        if (recovered.recoveryReport().keydirRestored()) {
-            recoverWithout(List.of(KeydirFile.NAME), recovered, contents);
-        }
-        if (!hints.isEmpty()) { // else it was done so
-            if (left.exists(KeydirFile.NAME)) {
-                hints.add(KeydirFile.NAME); // with which nothing would be scanned
-            }
+        List<String> hints =
+                left.list().stream().filter(name -> name.endsWith(".hint")).toList();
+        if (!hints.isEmpty()) {
             recoverWithout(hints, recovered, contents);
+            recoverInBackground(recovered, contents);
         }
+    }
+
+    /** A store that serves from its hints must show the same at every stage of the load. */
+    private void recoverInBackground(Stave recovered, Map<Integer, Held> contents) {
+        SimulatedDirectory directory = copy(left);
+        directory.capacity(ROOMY);
+        try (Stave store = Engine.open(directory, Life.OPTIONS.clock(clock), true, 0)) {
+            do {
+                assertEquals(contents, StoreModel.contents(store), "while the keydir is loading");
+            } while (Inside.loadNextHint(store));
+            assertEquals(figures(recovered), figures(store), "after a load in the background");
+        }
+        assertEquals(List.of(), directory.leaks());
     }
 
     private void recoverWithout(List<String> names, Stave recovered, Map<Integer, Held> contents) throws IOException {
@@ -187,14 +192,11 @@ final class Judge {
         return figures;
     }
 
-    /**
-     * One recovery more changes nothing, but for the MANIFEST, which counts them, KEYDIR, which names it, and what
-     * depends on the room there is.
-     */
+    /** Another recovery changes only the MANIFEST, and files that depend on free space. */
     private void checkSameFiles(SimulatedDirectory once, SimulatedDirectory twice) throws IOException {
         assertEquals(sameEachTime(once), sameEachTime(twice), "files after one recovery more");
         for (String name : sameEachTime(once)) {
-            if (!name.equals(ManifestFile.NAME) && !name.equals(KeydirFile.NAME)) {
+            if (!name.equals(ManifestFile.NAME)) {
                 assertTrue(Arrays.equals(once.content(name), twice.content(name)), name + " has changed");
             }
         }
@@ -204,8 +206,7 @@ final class Judge {
 
     private List<String> sameEachTime(SimulatedDirectory directory) throws IOException {
         return directory.list().stream()
-                .filter(name ->
-                        !name.equals(RESERVE) && !(tight && (name.endsWith(".hint") || name.equals(KeydirFile.NAME))))
+                .filter(name -> !name.equals(RESERVE) && !(tight && name.endsWith(".hint")))
                 .toList();
     }
 

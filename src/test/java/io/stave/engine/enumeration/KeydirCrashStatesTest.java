@@ -27,7 +27,7 @@ class KeydirCrashStatesTest {
     }
 
     @ParameterizedTest
-    @EnumSource(names = {"CLOSE_AND_OPEN", "RECOVER_SPOILT_KEYDIR", "BLOB_MERGED"})
+    @EnumSource(names = {"CLOSE_AND_OPEN", "RECOVER_WRITES_WHILE_LOADING", "BLOB_MERGED"})
     void everyStateThatACrashMayLeaveIsRecovered(Workload workload) {
         assumeFalse(ChosenKeydir.isCompact(), "CrashStatesTest tries all workloads with the compact keydir");
         try (Enumeration enumeration =

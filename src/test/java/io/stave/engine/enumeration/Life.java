@@ -2,6 +2,7 @@ package io.stave.engine.enumeration;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.stave.Batch;
 import io.stave.BlobUpload;
@@ -27,7 +28,7 @@ import io.stave.engine.model.History.Change;
 import io.stave.engine.model.Keys;
 import io.stave.engine.model.SimulatedProcess;
 import io.stave.engine.model.StoreModel;
-import io.stave.engine.recovery.KeydirFile;
+import io.stave.engine.recovery.KeydirLoad;
 import io.stave.engine.support.TestClock;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -114,7 +115,7 @@ final class Life {
 
     /** Opens the store. */
     void open() {
-        open(true);
+        open(true, KeydirLoad.EAGER_KEYS);
     }
 
     /**
@@ -123,15 +124,30 @@ final class Life {
      * created, and nobody knows when.
      */
     void openWithSealerHeld() {
-        open(false);
+        open(false, KeydirLoad.EAGER_KEYS);
     }
 
-    private void open(boolean inline) {
+    /** Opens the store like a large one: it serves from its hints until {@link #loadHint} has loaded them. */
+    void openDeferred() {
+        open(true, 0);
+    }
+
+    /** Loads the newest hint that is still pending. */
+    void loadHint() {
+        does("load a hint", () -> assertTrue(Inside.loadNextHint(store())));
+    }
+
+    /** Loads the remaining hints, and completes the recovery. */
+    void finishLoad() {
+        does("finish the load", () -> Inside.keydirLoad(store()).await());
+    }
+
+    private void open(boolean inline, long eagerKeys) {
         process = newProcess();
         process.holdHints(!inline);
         begin("open", List.of());
         StoreDirectory seen = Interposed.before(process, (what, file) -> watch.look());
-        Stave opened = Engine.open(seen, OPTIONS.clock(clock), inline);
+        Stave opened = Engine.open(seen, OPTIONS.clock(clock), inline, eagerKeys);
         Inside.periodicSync(opened).neverIdle();
         store = opened;
         if (killed) {
@@ -179,10 +195,7 @@ final class Life {
         crash(state);
     }
 
-    /**
-     * The hint of the store's oldest segment is lost, or spoilt, and so is what else would be read in its place; the
-     * store is closed.
-     */
+    /** Deletes or damages the hint of the oldest segment of the closed store. */
     void spoilHint(boolean lost) throws IOException {
         SimulatedDirectory image = directory.afterCrash(CrashState.everything());
         String hint = image.list().stream()
@@ -194,14 +207,7 @@ final class Life {
         } else {
             spoil(image, hint);
         }
-        spoil(image, KeydirFile.NAME);
-        beginAnew(image.afterCrash(CrashState.everything()));
-    }
 
-    /** The keydir that was left behind is spoilt; the store is closed. */
-    void spoilKeydir() throws IOException {
-        SimulatedDirectory image = directory.afterCrash(CrashState.everything());
-        spoil(image, KeydirFile.NAME);
         beginAnew(image.afterCrash(CrashState.everything()));
     }
 

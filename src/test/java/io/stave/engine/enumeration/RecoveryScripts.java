@@ -103,11 +103,38 @@ final class RecoveryScripts {
         goOn(life);
     }
 
-    static void spoiltKeydir(Life life) throws IOException {
+    /** Writes meet a keydir that is still loading: they replace and delete keys, and a blob, in pending hints. */
+    static void writesWhileLoading(Life life) throws IOException {
+        life.open();
+        life.put(0, 1700);
+        life.put(4, 5000);
+        life.put(1, 3000);
+        life.put(2, 3000);
+        life.delete(0);
+        life.close();
+        life.openDeferred();
+        life.compareAndSet(1, 60, true);
+        life.loadHint();
+        life.promise(Durability.OS);
+        life.delete(2);
+        life.put(4, 60);
+        life.finishLoad();
+        life.merge();
+    }
+
+    /** The store is closed, and then killed, before its keydir is loaded. A damaged hint is repaired at the end. */
+    static void stoppedWhileLoading(Life life) throws IOException {
         unforced(life);
         life.close();
-        life.spoilKeydir();
-        goOn(life);
+        life.openDeferred();
+        life.delete(0);
+        life.close();
+        life.spoilHint(false);
+        life.openDeferred();
+        life.put(1, 60);
+        life.kill();
+        life.openDeferred();
+        life.finishLoad();
     }
 
     /** The process dies and the machine lives: recovery builds on what was never forced. */

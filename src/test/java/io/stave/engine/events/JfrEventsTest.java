@@ -133,7 +133,7 @@ class JfrEventsTest {
         RecordedEvent recovered = only(record("io.stave.Open", () -> open().close()));
         assertFalse(recovered.getBoolean("created"));
         assertFalse(recovered.getBoolean("clean"));
-        assertFalse(recovered.getBoolean("keydirRestored"));
+
         assertEquals(20, recovered.getLong("recordsRecovered"));
         assertTrue(recovered.getInt("segments") > 1);
         assertTrue(recovered.getInt("segmentsScanned") > 0);

@@ -12,7 +12,6 @@ import io.stave.engine.io.SimulatedDirectory;
 import io.stave.engine.model.Held;
 import io.stave.engine.model.History;
 import io.stave.engine.model.Keys;
-import io.stave.engine.recovery.KeydirFile;
 import io.stave.engine.support.TestClock;
 import java.io.IOException;
 import java.time.Instant;
@@ -105,7 +104,7 @@ record FaultImage(SimulatedDirectory files, Map<Integer, Held> contents, long no
         if (kind == Kind.WITHOUT_HINTS) {
             SimulatedDirectory closed = directory.afterCrash(CrashState.everything());
             for (String name : closed.list()) {
-                if (name.endsWith(".hint") || name.equals(KeydirFile.NAME)) {
+                if (name.endsWith(".hint")) {
                     closed.delete(name);
                 }
             }

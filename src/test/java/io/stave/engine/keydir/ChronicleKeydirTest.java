@@ -9,7 +9,6 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.stave.engine.keydir.chronicle.ChronicleKeydir;
 import io.stave.engine.keydir.chronicle.ChronicleMaker;
 import java.nio.ByteBuffer;
-import java.nio.ByteOrder;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.SplittableRandom;
@@ -132,62 +131,6 @@ class ChronicleKeydirTest {
     private static boolean stopped(boolean[] stop) {
         synchronized (stop) {
             return stop[0];
-        }
-    }
-
-    /** Reads and writes are as they were; and the mark that a reader inside has left in the memory holds nobody up. */
-    @Test
-    void copyOfTheMemoryIsTheSameKeydir() {
-        for (int i = 0; i < 30_000; i++) {
-            Key key = key(i, 1 + i % 40);
-            keydir.put(Fingerprints.mix(i), i, new Fingerprints.Key(Fingerprints.mix(i), i), i, i, 1, 0, location);
-            assertFalse(keydir.put(~Fingerprints.mix(i), i, key, i, i, 1, 0, location) && i < 40);
-        }
-        ChronicleKeydir copy = copy(keydir);
-        assertEquals(keydir.count(), copy.count());
-        assertEquals(keydir.bytes(), copy.bytes());
-        for (int i = 0; i < 30_000; i++) {
-            long high = Fingerprints.mix(i);
-            assertTrue(copy.find(high, i, new Fingerprints.Key(high, i), location));
-            assertEquals(i, location.segment);
-            assertTrue(copy.replace(high, i, new Fingerprints.Key(high, i), i, i, i + 1, 7));
-        }
-        for (int i = 0; i < 30_000; i++) {
-            long high = Fingerprints.mix(i + 50_000);
-            assertFalse(copy.put(high, i, new Fingerprints.Key(high, i), i, i, 1, 0, location));
-        }
-        assertTrue(keydir.find(Fingerprints.mix(1), 1, new Fingerprints.Key(Fingerprints.mix(1), 1), location));
-        assertEquals(1, location.segment, "the first one is not the second");
-    }
-
-    private ChronicleKeydir copy(ChronicleKeydir original) {
-        KeydirImage image = original;
-        try (KeydirRestorer<ChronicleKeydir> restorer = maker.restorer()) {
-            for (int i = 0; i < image.form().parts(); i++) {
-                ByteBuffer description =
-                        ByteBuffer.allocate(image.form().descriptionLength()).order(ByteOrder.LITTLE_ENDIAN);
-                image.part(i).encode(description);
-                assertFalse(description.hasRemaining());
-                PartImage part = maker.decode(description.flip());
-                ByteBuffer bytes = image.bytes(i);
-                assertEquals(part.bytes(), bytes.remaining());
-                restorer.part(i, part).put(bytes);
-            }
-            return restorer.finish();
-        }
-    }
-
-    /** The library of another release: what it would make of the memory is not known. */
-    @Test
-    void memoryOfAnotherLayoutIsRefused() {
-        keydir.put(0, 1, key(1, 10), 1, 1, 1, 0, location);
-        ByteBuffer description =
-                ByteBuffer.allocate(keydir.form().descriptionLength()).order(ByteOrder.LITTLE_ENDIAN);
-        ((KeydirImage) keydir).part(0).encode(description);
-        description.putInt(0, description.getInt(0) + 1);
-        PartImage other = maker.decode(description.flip());
-        try (KeydirRestorer<ChronicleKeydir> restorer = maker.restorer()) {
-            assertThrows(IllegalArgumentException.class, () -> restorer.part(0, other));
         }
     }
 

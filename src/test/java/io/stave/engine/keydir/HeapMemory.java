@@ -3,7 +3,6 @@ package io.stave.engine.keydir;
 import java.nio.ByteBuffer;
 import java.util.Collections;
 import java.util.IdentityHashMap;
-import java.util.Map;
 import java.util.Set;
 
 /**
@@ -13,7 +12,6 @@ import java.util.Set;
 class HeapMemory implements TableMemory {
 
     private final Set<ByteBuffer> out = Collections.newSetFromMap(new IdentityHashMap<>());
-    private final Map<ByteBuffer, Runnable> adopted = new IdentityHashMap<>();
     private long bytes;
     private long peak;
     private int left = Integer.MAX_VALUE;
@@ -40,18 +38,8 @@ class HeapMemory implements TableMemory {
     }
 
     @Override
-    public synchronized ByteBuffer adopt(ByteBuffer table, Runnable free) {
-        adopted.put(table, free);
-        return table;
-    }
-
-    @Override
     public synchronized void retire(ByteBuffer table) {
-        Runnable free = adopted.remove(table);
-        if (free != null) {
-            retire(free);
-            return;
-        }
+
         if (!out.remove(table)) {
             throw new AssertionError("given back twice, or never taken");
         }

@@ -21,7 +21,7 @@ import io.stave.engine.io.StoreDirectory;
 import io.stave.engine.model.Held;
 import io.stave.engine.model.Keys;
 import io.stave.engine.model.StoreModel;
-import io.stave.engine.recovery.KeydirFile;
+import io.stave.engine.segments.StoreFiles;
 import io.stave.engine.support.Background;
 import io.stave.engine.support.GateDirectory;
 import io.stave.engine.support.GateDirectory.Act;
@@ -49,7 +49,7 @@ class MissingHintsTest {
 
     private static final Options LONG_KEYS = OPTIONS.segmentLength(64 << 10).durability(Durability.OS);
 
-    /** A closed store of several segments, without a hint and without what a clean close leaves of the keydir. */
+    /** A closed store of several segments without hints. */
     private SimulatedDirectory disk = new SimulatedDirectory();
 
     private Map<Integer, Held> expected = Map.of();
@@ -72,10 +72,6 @@ class MissingHintsTest {
         }
     }
 
-    private void loseKeydir() throws IOException {
-        disk.delete(KeydirFile.NAME);
-    }
-
     private Set<String> hints() throws IOException {
         Set<String> names = new TreeSet<>(disk.list());
         names.removeIf(name -> !name.endsWith(HintFile.SUFFIX));
@@ -92,7 +88,6 @@ class MissingHintsTest {
 
     @Test
     void theOpenDoesNotWaitForThem() throws Exception {
-        loseKeydir();
         GateDirectory directory = new GateDirectory(disk);
         Gate gate = directory.hold(Act.CREATE, name -> name.endsWith(HintFile.SUFFIX + HintFile.TEMPORARY_SUFFIX));
         try (Stave store = open(directory)) {
@@ -105,7 +100,6 @@ class MissingHintsTest {
             Background.await(() -> hintsOrNone().equals(allHints));
         }
         SimulatedDirectory closed = disk.afterCrash(CrashState.everything());
-        closed.delete(KeydirFile.NAME);
         try (Stave store = open(closed)) {
             assertEquals(allHints.size(), store.recoveryReport().segmentsFromHints());
             assertEquals(List.of(), store.recoveryReport().hintsRejected());
@@ -124,7 +118,6 @@ class MissingHintsTest {
     /** Those that were made before are not lost: the next open reads the others' segments. */
     @Test
     void aCrashMeanwhileLeavesAStoreThatReadsTheOtherSegments() throws Exception {
-        loseKeydir();
         GateDirectory directory = new GateDirectory(disk);
         Gate third = directory.hold(Act.RENAME, HintFile.temporaryName(3)::equals);
         Stave unused = open(directory); // the machine it runs on is lost
@@ -139,20 +132,9 @@ class MissingHintsTest {
         }
     }
 
-    @Test
-    void theRestoredKeydirNeedsNone() throws Exception {
-        try (Stave store = open(disk)) {
-            assertTrue(store.recoveryReport().keydirRestored());
-            assertEquals(expected, StoreModel.contents(store));
-            Background.await(() -> hintsOrNone().equals(allHints));
-        }
-        assertEquals(List.of(), disk.leaks());
-    }
-
     /** The merge has deleted the files of its inputs when the hint of one gets its name. */
     @Test
     void aSegmentThatAMergeReplacesMeanwhileGetsNone() throws Exception {
-        loseKeydir();
         GateDirectory directory = new GateDirectory(disk);
         Gate gate = directory.hold(Act.CLOSE, MissingHintsTest::isTemporaryHint);
         try (Stave store = open(directory)) {
@@ -168,13 +150,9 @@ class MissingHintsTest {
         assertEquals(List.of(), disk.leaks());
     }
 
-    /**
-     * It waits for the sealer, which is at one of them, and then leaves the keydir, with which the next open has little
-     * to do.
-     */
+    /** It waits only for the hint that the sealer is writing. */
     @Test
     void aCloseGivesThemUp() throws Exception {
-        loseKeydir();
         GateDirectory directory = new GateDirectory(disk);
         Gate gate = directory.hold(Act.CREATE, MissingHintsTest::isTemporaryHint);
         Stave store = open(directory);
@@ -186,7 +164,7 @@ class MissingHintsTest {
         SimulatedDirectory closed = disk.afterCrash(CrashState.everything());
         assertTrue(closed.list().stream().noneMatch(name -> name.contains(HintFile.SUFFIX)), closed::toString);
         try (Stave again = Engine.open(closed, OPTIONS, true)) {
-            assertTrue(again.recoveryReport().keydirRestored());
+            assertEquals(allHints.size(), again.recoveryReport().segmentsScanned());
             assertTrue(closed.list().containsAll(allHints));
         }
     }
@@ -194,7 +172,6 @@ class MissingHintsTest {
     /** A hint is advice: where one cannot be made, the others are. */
     @Test
     void oneThatCannotBeMadeStopsNothing() throws Exception {
-        loseKeydir();
         GateDirectory directory = new GateDirectory(disk);
         directory.fail(Act.CREATE, MissingHintsTest::isTemporaryHint, new IOException("no hint today"));
         try (Stave store = open(directory)) {
@@ -209,7 +186,6 @@ class MissingHintsTest {
     /** Nothing is written any more when its force fails, so only the close is left to tell. */
     @Test
     void aForceThatFailsIsToldAtTheLatestByTheClose() throws Exception {
-        loseKeydir();
         GateDirectory directory = new GateDirectory(disk);
         directory.fail(Act.FORCE, MissingHintsTest::isTemporaryHint, new IOException("Input/output error"));
         Stave store = open(directory);
@@ -221,7 +197,6 @@ class MissingHintsTest {
     /** A store that has stopped can still be read, so a snapshot says nothing of it. */
     @Test
     void aSnapshotTellsNobodyThatAForceFailed() throws Exception {
-        loseKeydir();
         GateDirectory directory = new GateDirectory(disk);
         directory.fail(Act.FORCE, MissingHintsTest::isTemporaryHint, new IOException("Input/output error"));
         Stave store = open(directory);
@@ -260,7 +235,6 @@ class MissingHintsTest {
     @Test
     void theyTakeNothingThatIsKeptForDeletesWhereOthersTookTheRest() throws Exception {
         int unused = storeOfLongKeysWithoutHints();
-        loseKeydir(); // or its room is free when it goes
         disk.delete("RESERVE");
         // A merge and a hint fit in, but not beside what is kept for deletes.
         disk.capacity(disk.totalBytes() - disk.free() + (140 << 10));
@@ -307,10 +281,11 @@ class MissingHintsTest {
 
     @Test
     void memoryThatDoesNotDoForTidyingUpStopsNothing() throws Exception {
+        disk.damage(StoreFiles.OLD_KEYDIR, new byte[100]);
         GateDirectory directory = new GateDirectory(disk);
         Set<Act> refused = ConcurrentHashMap.newKeySet();
         directory.rule((act, name, position, length) -> {
-            boolean tidying = (act == Act.DELETE && name.equals(KeydirFile.NAME)) || act == Act.FORCE_NAMES;
+            boolean tidying = (act == Act.DELETE && name.equals(StoreFiles.OLD_KEYDIR)) || act == Act.FORCE_NAMES;
             if (tidying && Thread.currentThread().getName().equals("stave-seal") && refused.add(act)) {
                 throw new OutOfMemoryError("for this test");
             }
@@ -326,7 +301,6 @@ class MissingHintsTest {
 
     @Test
     void memoryThatDoesNotDoStopsNothing() throws Exception {
-        loseKeydir();
         GateDirectory directory = new GateDirectory(disk);
         AtomicInteger refused = new AtomicInteger();
         directory.rule((act, name, position, length) -> {
@@ -340,20 +314,6 @@ class MissingHintsTest {
             store.put(Keys.key(0), Keys.value(99, 10));
             assertTrue(store.health().ready(), store.health()::describe);
             assertEquals(Set.of(), hints());
-        }
-    }
-
-    /** Where the keydir was restored nobody has read the segments. */
-    @Test
-    void aDamagedSegmentGetsNone() throws Exception {
-        byte[] segment = disk.content("0000000000000002.seg");
-        segment[300]++;
-        disk.damage("0000000000000002.seg", segment);
-        try (Stave store = open(disk)) {
-            Set<String> others = new TreeSet<>(allHints);
-            others.remove(HintFile.name(2));
-            Background.await(() -> hintsOrNone().equals(others));
-            assertTrue(store.health().ready(), store.health()::describe);
         }
     }
 }

@@ -18,7 +18,6 @@ import io.stave.engine.Engine;
 import io.stave.engine.io.CrashState;
 import io.stave.engine.io.Replay;
 import io.stave.engine.io.SimulatedDirectory;
-import io.stave.engine.recovery.KeydirFile;
 import io.stave.engine.support.GateDirectory;
 import io.stave.engine.support.Silence;
 import io.stave.engine.support.TestClock;
@@ -262,7 +261,6 @@ class ExpiryMergeTest {
         fill("f1");
         store.close();
         directory = directory.crash(CrashState.syncedOnly());
-        directory.delete("KEYDIR");
         store = Engine.open(directory, options, true);
         assertEquals(List.of(), tombstoneBytes());
         MergeReport report = store.merge();
@@ -478,7 +476,7 @@ class ExpiryMergeTest {
         SimulatedDirectory hinted = directory.afterCrash(CrashState.syncedOnly());
         SimulatedDirectory scanned = directory.afterCrash(CrashState.syncedOnly());
         for (String name : scanned.list()) {
-            if (name.endsWith(".hint") || name.equals(KeydirFile.NAME)) {
+            if (name.endsWith(".hint")) {
                 scanned.delete(name);
             }
         }

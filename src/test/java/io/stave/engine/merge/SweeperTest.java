@@ -21,7 +21,6 @@ import io.stave.engine.format.segment.RecordFormat;
 import io.stave.engine.format.segment.Segment;
 import io.stave.engine.io.CrashState;
 import io.stave.engine.io.SimulatedDirectory;
-import io.stave.engine.recovery.KeydirFile;
 import io.stave.engine.support.Background;
 import io.stave.engine.support.GateDirectory;
 import io.stave.engine.support.GateDirectory.Act;
@@ -72,7 +71,6 @@ class SweeperTest {
     private void reopen() throws IOException {
         closing.close();
         files = files.afterCrash(CrashState.syncedOnly());
-        boolean unused = files.delete(KeydirFile.NAME);
         directory = new GateDirectory(files);
         open();
     }
@@ -298,7 +296,6 @@ class SweeperTest {
         closing.close();
         files = files.afterCrash(CrashState.syncedOnly());
         files.delete("0000000000000001.hint");
-        files.delete(KeydirFile.NAME);
         directory = new GateDirectory(files);
         open();
         assertEquals(0, segment(1).expiredBytes(), "sweeps leave nothing on disk");
@@ -443,26 +440,6 @@ class SweeperTest {
         reopen();
         assertFalse(shows("a"));
         assertTrue(shows("b"));
-    }
-
-    @Test
-    void whatWasSweptStaysSoWhenTheKeydirIsRestored() throws IOException {
-        put("a", 100, START + 10);
-        put("b", 100, START + 20);
-        seal();
-        clock.set(START + 10);
-        assertEquals(START + 20, components.sweeper.sweep());
-        List<SegmentStats> before = components.stats().segments();
-        closing.close();
-        files = files.afterCrash(CrashState.syncedOnly());
-        directory = new GateDirectory(files);
-        open();
-        assertTrue(components.stats().recovery().keydirRestored());
-        assertEquals(before.get(0), components.stats().segments().get(0));
-        assertEquals(RECORD, components.stats().space().expiredBytes());
-        clock.set(START + 20);
-        assertEquals(Segment.NO_EXPIRY, components.sweeper.sweep());
-        assertEquals(2 * RECORD, components.stats().space().expiredBytes());
     }
 
     @Test

@@ -1,22 +1,19 @@
 package io.stave.engine.model;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
-import static org.junit.jupiter.api.Assertions.assertFalse;
-import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.stave.Options;
 import io.stave.SegmentStats;
 import io.stave.Stave;
 import io.stave.StaveException;
 import io.stave.engine.Engine;
+import io.stave.engine.Inside;
 import io.stave.engine.io.CrashState;
 import io.stave.engine.io.Fault;
 import io.stave.engine.io.SimulatedDirectory;
-import io.stave.engine.recovery.KeydirFile;
 import java.io.IOException;
 import java.util.List;
 import java.util.Map;
-import java.util.TreeMap;
 import java.util.stream.Collectors;
 
 /**
@@ -111,32 +108,20 @@ public final class SimulatedModelDisk implements ModelDisk {
 
     @Override
     public void compareRecoveries() throws IOException {
-        SimulatedDirectory asLeft = directory.afterCrash(CrashState.everything());
-        SimulatedDirectory withHints = without(List.of(KeydirFile.NAME));
-        SimulatedDirectory without = without(
-                directory.list().stream().filter(SimulatedModelDisk::isShortcut).toList());
-        try (Stave restored = Engine.open(asLeft, options, true);
-                Stave hinted = Engine.open(withHints, options, true);
-                Stave scanned = Engine.open(without, options, true)) {
-            assertEquals(StoreModel.contents(scanned), StoreModel.contents(hinted));
+        List<String> hints =
+                directory.list().stream().filter(name -> name.endsWith(".hint")).toList();
+        try (Stave deferred = Engine.open(without(List.of()), options, true, 0);
+                Stave hinted = Engine.open(without(List.of()), options, true);
+                Stave scanned = Engine.open(without(hints), options, true)) {
+            Map<Integer, Held> expected = StoreModel.contents(scanned);
+            assertEquals(expected, StoreModel.contents(hinted));
             assertEquals(liveBytes(scanned), liveBytes(hinted));
-            Map<Integer, Held> contents = StoreModel.contents(restored);
-            Map<Integer, Held> swept = new TreeMap<>(StoreModel.contents(scanned));
-            swept.entrySet().removeAll(contents.entrySet());
-            assertTrue(swept.values().stream().allMatch(held -> held.expiry() != 0), swept::toString);
-            if (swept.isEmpty()) {
-                // Else the clock was set back since the close, and what was swept before stays so.
-                assertEquals(StoreModel.contents(scanned), contents);
-                assertEquals(liveBytes(scanned), liveBytes(restored));
-            }
+            do {
+                assertEquals(expected, StoreModel.contents(deferred));
+            } while (Inside.loadNextHint(deferred));
+            assertEquals(liveBytes(scanned), liveBytes(deferred));
             assertEquals(0, scanned.recoveryReport().segmentsFromHints());
-            assertFalse(hinted.recoveryReport().keydirRestored());
         }
-    }
-
-    /** What saves an open from reading the segments. */
-    private static boolean isShortcut(String name) {
-        return name.endsWith(".hint") || name.equals(KeydirFile.NAME);
     }
 
     private SimulatedDirectory without(List<String> names) throws IOException {

@@ -26,7 +26,6 @@ import io.stave.engine.io.ReadOnlyDirectory;
 import io.stave.engine.io.RealDirectory;
 import io.stave.engine.io.StoreDirectory;
 import io.stave.engine.model.Keys;
-import io.stave.engine.recovery.KeydirFile;
 import io.stave.engine.support.Background;
 import io.stave.engine.support.GateDirectory;
 import io.stave.engine.support.GateDirectory.Act;
@@ -231,7 +230,6 @@ class ReadOnlyRaceTest {
             assertEquals(1, damaged);
         }
         Files.delete(path.resolve("0000000000000002.hint"));
-        Files.delete(path.resolve(KeydirFile.NAME));
         assertThrows(CorruptionException.class, () -> Stave.openReadOnly(path));
     }
 

@@ -38,8 +38,7 @@ class LogTailerTest {
 
     private final LogTailer log = new LogTailer(directory);
     private final List<UnsealedSegment> tails = new ArrayList<>();
-    private Manifest manifest =
-            new Manifest(LogFile.STORE, new StoreSecret(1, 2), 1, 1000, 1000, Manifest.NO_KEYDIR, List.of(), List.of());
+    private Manifest manifest = new Manifest(LogFile.STORE, new StoreSecret(1, 2), 1, 1000, 1000, List.of(), List.of());
 
     /** The segments as they are found now; those known before are found again. */
     private long[] ends(LogFile... files) throws IOException {

@@ -87,8 +87,7 @@ class RecoveryTest {
         directory.damage("somebody else's", new byte[10]);
         List<ListedSegment> listed = List.of(sealed.sealed(), first.active(), second.active(), third.active());
         ManifestFile.install(
-                directory,
-                new Manifest(LogFile.STORE, new StoreSecret(1, 2), 7, 100, 64, Manifest.NO_KEYDIR, List.of(), listed));
+                directory, new Manifest(LogFile.STORE, new StoreSecret(1, 2), 7, 100, 64, List.of(), listed));
         return directory.afterCrash(CrashState.syncedOnly());
     }
 
@@ -137,7 +136,6 @@ class RecoveryTest {
                         "0000000000000002.seg",
                         "0000000000000003.hint",
                         "0000000000000003.seg",
-                        "KEYDIR",
                         "LOCK",
                         "MANIFEST",
                         "somebody else's"),
@@ -166,15 +164,7 @@ class RecoveryTest {
         }
         ManifestFile.install(
                 directory,
-                new Manifest(
-                        LogFile.STORE,
-                        new StoreSecret(1, 2),
-                        7,
-                        100,
-                        64,
-                        Manifest.NO_KEYDIR,
-                        List.of(),
-                        List.of(log.active())));
+                new Manifest(LogFile.STORE, new StoreSecret(1, 2), 7, 100, 64, List.of(), List.of(log.active())));
         try (Stave store = open(directory);
                 Stave later = open(directory.afterCrash(CrashState.syncedOnly()))) {
             assertArrayEquals(store.get("b".getBytes()), later.get("b".getBytes()));
@@ -256,9 +246,7 @@ class RecoveryTest {
         ListedSegment sealed =
                 new LogFile(1, 1).put(1, "a", "1").put(2, "b", "2").sealed();
         ManifestFile.install(
-                directory,
-                new Manifest(
-                        LogFile.STORE, new StoreSecret(1, 2), 1, 9, 9, Manifest.NO_KEYDIR, List.of(), List.of(sealed)));
+                directory, new Manifest(LogFile.STORE, new StoreSecret(1, 2), 1, 9, 9, List.of(), List.of(sealed)));
         new LogFile(1, 1).put(1, "a", "1").put(2, "b", "3").saveTo(directory);
         CorruptionException e = assertThrows(CorruptionException.class, () -> open(directory));
         assertTrue(e.expected().contains("digest"), e::toString);
@@ -285,9 +273,8 @@ class RecoveryTest {
     }
 
     @Test
-    void cleanStoreWithoutItsKeydirIsReadFromItsHintsOnly() throws IOException {
+    void cleanStoreIsLoadedFromHintsOnly() throws IOException {
         SimulatedDirectory directory = closed(30);
-        directory.delete(KeydirFile.NAME);
         try (Stave store = open(directory)) {
             RecoveryReport report = store.recoveryReport();
             assertTrue(report.clean());
@@ -306,7 +293,7 @@ class RecoveryTest {
             before = StoreModel.contents(store);
         }
         for (String name : directory.list()) {
-            if (name.endsWith(".hint") || name.equals(KeydirFile.NAME)) {
+            if (name.endsWith(".hint")) {
                 directory.delete(name);
             }
         }
@@ -320,7 +307,6 @@ class RecoveryTest {
             assertEquals(before, StoreModel.contents(store));
         }
         directory = directory.afterCrash(CrashState.everything());
-        directory.delete(KeydirFile.NAME);
         try (Stave store = open(directory)) {
             assertEquals(segments, store.recoveryReport().segmentsFromHints());
         }

@@ -65,13 +65,6 @@ public final class Twins {
         assertEquals(expected.keySet(), keys);
     }
 
-    /** Opens what was left, without the file KEYDIR, and looks for all of it; returns how the open went. */
-    private RecoveryReport reopenFromHints() throws IOException {
-        again();
-        assertTrue(directory.delete(KeydirFile.NAME));
-        return open();
-    }
-
     private RecoveryReport reopen() throws IOException {
         again();
         return open();
@@ -103,29 +96,30 @@ public final class Twins {
             delete(store, "deleted");
             verify(store);
         }
-        RecoveryReport sealed = reopenFromHints();
+        RecoveryReport sealed = reopen();
         assertTrue(sealed.segmentsFromHints() > 2, sealed::describe);
         assertEquals(0, sealed.segmentsScanned());
-        assertTrue(reopen().keydirRestored());
-
         again();
-        try (Stave store = Engine.open(directory, OPTIONS, true)) {
+        try (Stave store = Engine.open(directory, OPTIONS, true, 0)) {
+            verify(store); // served from the hints
             store.merge();
             verify(store);
         }
-        RecoveryReport merged = reopenFromHints();
+        RecoveryReport merged = reopen();
         assertTrue(merged.segmentsFromHints() > 0, merged::describe);
         assertEquals(0, merged.segmentsScanned());
 
         makeHintsByFingerprints();
-        RecoveryReport old = reopenFromHints();
+        RecoveryReport old = reopen();
         assertTrue(old.segmentsScanned() > 0, old::describe);
         assertTrue(old.hintsRejected().isEmpty(), old::describe);
-        assertEquals(0, reopenFromHints().segmentsScanned());
+        assertEquals(0, reopen().segmentsScanned());
 
         makeHintsByFingerprints();
-        assertTrue(reopen().keydirRestored());
-        assertEquals(0, reopenFromHints().segmentsScanned());
+        again();
+        try (Stave store = Engine.open(directory, OPTIONS, true, 0)) {
+            verify(store);
+        }
     }
 
     /** As releases did that knew no others. */

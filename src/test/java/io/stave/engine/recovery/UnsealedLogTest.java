@@ -28,7 +28,8 @@ class UnsealedLogTest {
 
     private final SimulatedDirectory directory = new SimulatedDirectory();
     private final CompactFiller filler = new CompactFiller(new KeydirMemory(directory, free -> {}));
-    private final RecordLoader<CompactKeydir> loader = new RecordLoader<>(directory, new KeyHash(1, 2), filler);
+    private final RecordLoader<CompactKeydir> loader =
+            new RecordLoader<>(directory, new KeyHash(1, 2), filler, () -> {});
     private final UnsealedLog log =
             new UnsealedLog(directory, LogFile.STORE, loader::visitor, new ProgressMeter(RecoveryProgress.NONE));
 

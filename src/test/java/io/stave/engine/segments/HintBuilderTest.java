@@ -175,7 +175,7 @@ class HintBuilderTest {
         new HintBuilder(directory, HASH).build(file.sealed());
         byte[] expected = directory.content(HintFile.name(1));
         directory.delete(HintFile.name(1));
-        new HintBuilder(directory, HASH).buildOfDistinctKeys(file.sealed(), 3, none());
+        new HintBuilder(directory, HASH).buildOfCopies(file.sealed(), 3, none(), true, () -> false);
         assertArrayEquals(expected, directory.content(HintFile.name(1)));
     }
 
@@ -337,7 +337,8 @@ class HintBuilderTest {
         ListedSegment sealed = file.sealed();
         file.damage(file.end() - 1).saveTo(directory);
         assertThrows(IOException.class, () -> new HintBuilder(directory, HASH).build(sealed));
-        assertThrows(IOException.class, () -> new HintBuilder(directory, HASH).buildOfDistinctKeys(sealed, 2, none()));
+        assertThrows(IOException.class, () -> new HintBuilder(directory, HASH)
+                .buildOfCopies(sealed, 2, none(), true, () -> false));
         assertThrows(BadHintException.class, () -> open(sealed));
         assertEquals(List.of(), directory.leaks());
     }

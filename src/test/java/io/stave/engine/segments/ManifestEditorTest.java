@@ -46,8 +46,7 @@ class ManifestEditorTest {
 
     @BeforeEach
     void install() throws IOException {
-        installed = new Manifest(
-                LogFile.STORE, new StoreSecret(1, 2), 1, 1000, 2, Manifest.NO_KEYDIR, List.of(), List.of());
+        installed = new Manifest(LogFile.STORE, new StoreSecret(1, 2), 1, 1000, 2, List.of(), List.of());
         ManifestFile.install(directory, installed);
         manifestEditor = new ManifestEditor(directory, health, installed, 1, () -> false, NOBODY_FOLLOWS);
     }
@@ -156,7 +155,7 @@ class ManifestEditorTest {
     void cleanCloseGivesBackWhatWasNotUsed() throws IOException {
         manifestEditor.raiseSequenceCeiling(1000);
         manifestEditor.newFileId();
-        manifestEditor.closeCleanly(77, generation -> 5);
+        manifestEditor.closeCleanly(77);
         assertEquals(77, onDisk().sequenceCeiling());
         assertEquals(1, onDisk().segmentIdCeiling());
     }
@@ -210,7 +209,7 @@ class ManifestEditorTest {
         assertEquals(List.of(ListedSegment.active(LogFile.STORE, 1, 10)), listed);
         int operations = directory.operations();
         assertThrows(StoreFailedException.class, () -> stopped.addActive(2, 20));
-        assertThrows(StoreFailedException.class, () -> stopped.closeCleanly(10, generation -> Manifest.NO_KEYDIR));
+        assertThrows(StoreFailedException.class, () -> stopped.closeCleanly(10));
         assertEquals(operations, directory.operations());
         assertEquals(listed, ManifestFile.read(directory).segments());
     }

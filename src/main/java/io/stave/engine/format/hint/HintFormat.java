@@ -262,6 +262,28 @@ final class HintFormat {
         return Arrays.compareUnsigned(block.array(), from, from + keyLength(block, at), key, 0, key.length);
     }
 
+    /**
+     * Scans a block in an array, whose entries end at {@code end}. Returns the position of the key's entry or of the
+     * first one that overruns the block, and {@code end} if there is neither.
+     */
+    static int findEntry(ByteBuffer block, int end, byte[] key) {
+        byte[] bytes = block.array();
+        int at = BLOCK_HEADER_LENGTH;
+        while (end - at >= ENTRY_HEADER_LENGTH) {
+            int keyLength = keyLength(block, at);
+            int next = at + entryLength(flags(block, at), keyLength);
+            // Neighbouring keys share a prefix, so the last byte rules out most of them.
+            if (next > end
+                    || (keyLength == key.length
+                            && bytes[next - 1] == key[keyLength - 1]
+                            && Arrays.equals(bytes, next - keyLength, next, key, 0, keyLength))) {
+                break;
+            }
+            at = next;
+        }
+        return at;
+    }
+
     /** Whether an entry can say this about a segment of {@code segmentLength} bytes. */
     static boolean legal(
             int kind, int flags, long sequence, long offset, int recordLength, int keyLength, long segmentLength) {

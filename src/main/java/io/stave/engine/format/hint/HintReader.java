@@ -5,6 +5,7 @@ import io.stave.FormatVersionException;
 import io.stave.engine.io.ChecksumMask;
 import io.stave.engine.io.FileHeader;
 import io.stave.engine.io.FileWindow;
+import io.stave.engine.io.PerThread;
 import io.stave.engine.io.ReadableFile;
 import io.stave.engine.io.StoreDirectory;
 import io.stave.engine.io.StoreId;
@@ -23,6 +24,8 @@ public final class HintReader implements AutoCloseable {
 
     /** The bytes of an index that are read at a time: more than the longest fence. */
     private static final int INDEX_PIECE = 2 * HintIndex.MAX_FENCE;
+
+    private static final PerThread<ByteBuffer> LOOKUP_BLOCK = new PerThread<>(() -> allocate(HintFormat.USUAL_BLOCK));
 
     private final ReadableFile file;
     private final StoreId storeId;
@@ -95,8 +98,8 @@ public final class HintReader implements AutoCloseable {
         }
     }
 
-    private static HintReader bind(
-            ReadableFile file, StoreId storeId, long segmentId, long segmentLength, long segmentDigest)
+    /** Verifies the header of an open file, as {@link #open} does. */
+    static HintReader bind(ReadableFile file, StoreId storeId, long segmentId, long segmentLength, long segmentDigest)
             throws BadHintException {
         String name = file.name();
         try {
@@ -257,10 +260,36 @@ public final class HintReader implements AutoCloseable {
     /**
      * Reads and verifies a block that the index names. Thread-safe.
      *
-     * @param into where it is read to, if that is long enough
-     * @throws BadHintException if it does not verify
+     * @param into the buffer to read into, if it is long enough
+     * @throws BadHintException if the block does not verify
      */
     HintBlock readBlock(long at, int length, ByteBuffer into) throws BadHintException {
+        HintBlock read = HintBlock.of(at, verifiedBlock(at, length, into), this);
+        if (read == null) {
+            throw badBlock(at, "has an invalid entry");
+        }
+        return read;
+    }
+
+    /** Returns a copy of the entry of a key in a block that the index names, or null. Thread-safe. */
+    @Nullable
+    HintCursor findInBlock(long at, int length, byte[] key) throws BadHintException {
+        ByteBuffer block = verifiedBlock(at, length, LOOKUP_BLOCK.get());
+        int end = length - HintFormat.CHECKSUM_LENGTH;
+        int entry = HintFormat.findEntry(block, end, key);
+        if (entry == end) {
+            return null;
+        }
+        int entryLength = legalEntry(block, entry, end);
+        if (entryLength == 0) {
+            throw badBlock(at, "has an invalid entry");
+        }
+        HintCursor cursor = new HintCursor();
+        cursor.set(allocate(entryLength).put(0, block, entry, entryLength), 0);
+        return cursor;
+    }
+
+    private ByteBuffer verifiedBlock(long at, int length, ByteBuffer into) throws BadHintException {
         int payload = length - HintFormat.BLOCK_HEADER_LENGTH - HintFormat.CHECKSUM_LENGTH;
         if (payload < 1 || length > HintFormat.MAX_BLOCK) {
             throw badBlock(at, "has " + length + " bytes by the index");
@@ -269,11 +298,10 @@ public final class HintReader implements AutoCloseable {
                 into.capacity() < length ? allocate(length) : into.clear().limit(length);
         fill(block, at);
         verifyBlock(block, 0, at, payload);
-        HintBlock read = HintFormat.payloadLength(block, 0) == payload ? HintBlock.of(at, block, this) : null;
-        if (read == null) {
-            throw badBlock(at, "makes no sense, or is another one than the index names");
+        if (HintFormat.payloadLength(block, 0) != payload) {
+            throw badBlock(at, "has a different length than the index says");
         }
-        return read;
+        return block;
     }
 
     /**
@@ -282,11 +310,39 @@ public final class HintReader implements AutoCloseable {
      * @throws BadHintException if it does not verify
      */
     public KeyFilter filter() throws BadHintException {
-        ByteBuffer bytes = read(filterOffset, filterBytes + HintFormat.CHECKSUM_LENGTH);
-        int stored = bytes.getInt(filterBytes);
+        ByteBuffer words = allocate(filterBytes);
+        readFilter(words);
+        return new KeyFilter(words.clear());
+    }
+
+    /** Verifies the filter, and returns it as a view of {@code mapping}, which shows the whole file. */
+    KeyFilter filterIn(ByteBuffer mapping) throws BadHintException {
+        readFilter(LOOKUP_BLOCK.get());
+        return new KeyFilter(mapping.slice((int) filterOffset, filterBytes));
+    }
+
+    /** Reads and verifies the filter, in pieces if {@code buffer} is shorter. */
+    private void readFilter(ByteBuffer buffer) throws BadHintException {
+        CRC32C crc = new CRC32C();
+        for (int done = 0; done < filterBytes; done += buffer.limit()) {
+            fill(buffer.clear().limit(Math.min(buffer.capacity(), filterBytes - done)), filterOffset + done);
+            crc.update(buffer.flip());
+        }
+        int stored =
+                read(filterOffset + filterBytes, HintFormat.CHECKSUM_LENGTH).getInt(0);
         int mask = ChecksumMask.at(HintFormat.filterSeed(storeId, segmentId), filterOffset);
-        verify("the filter", filterOffset, stored, HintFormat.checksum(bytes, 0, filterBytes) ^ mask);
-        return new KeyFilter(bytes.limit(filterBytes).slice(0, filterBytes));
+        verify("the filter", filterOffset, stored, (int) crc.getValue() ^ mask);
+    }
+
+    /** Whether the index and the filter verify, which {@link #read} does not need. */
+    public boolean indexAndFilterVerify() {
+        try {
+            HintIndex unused = index();
+            readFilter(allocate(Math.min(filterBytes, INDEX_PIECE)));
+            return true;
+        } catch (BadHintException e) {
+            return false;
+        }
     }
 
     private static ByteBuffer allocate(int bytes) {

@@ -3,6 +3,7 @@ package io.stave.engine.format.hint;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 import java.util.Arrays;
+import java.util.concurrent.ThreadLocalRandom;
 
 /**
  * Sorts the entries of hints by the unsigned bytes of their keys, as many as fit into {@link #MOST} bytes.
@@ -16,9 +17,14 @@ public final class HintSorter {
      * The memory for entries, their places, and what is compared, in bytes: 16 MiB, or less in a heap that could not
      * give several times as much in one piece.
      */
-    public static final int MOST = (int) Math.min(16 << 20, Runtime.getRuntime().maxMemory() / 16);
+    public static final int MOST =
+            (int) Math.min(HintSorter.MAX_RUN, Runtime.getRuntime().maxMemory() / 16);
 
-    private static final int PER_ENTRY = Integer.BYTES + Long.BYTES;
+    /** {@link #MOST} in any but a small heap. */
+    public static final int MAX_RUN = 16 << 20;
+
+    /** The memory that sorting takes for each entry, in addition to the entry itself. */
+    public static final int PER_ENTRY = Integer.BYTES + Long.BYTES;
 
     /**
      * Bytes of a key that are compared at a time. The lowest byte of the word is their number, or one more if the key
@@ -33,7 +39,7 @@ public final class HintSorter {
     private long[] words = new long[64];
     private int end;
     private int count;
-    private long random = 1;
+    private long random = ThreadLocalRandom.current().nextLong();
     private final HintCursor cursor = new HintCursor();
 
     /** Without an entry; it takes memory as entries come. */

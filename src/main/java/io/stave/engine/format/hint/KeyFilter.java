@@ -62,13 +62,33 @@ public final class KeyFilter {
 
     /** Returns false if no key with this fingerprint is in the segment; true if there may be one. */
     public boolean mayContain(long fingerprint) {
-        int block = block(fingerprint);
-        for (int i = 0; i < WORDS; i++) {
-            if ((words.getInt(block + 4 * i) & bit(fingerprint, i)) == 0) {
-                return false;
-            }
+        return mayContain(Probe.of(fingerprint));
+    }
+
+    /** Has no branch that depends on the filter, so the cache misses of consecutive probes overlap. */
+    boolean mayContain(Probe probe) {
+        int at = block(probe.fingerprint);
+        long missing = (probe.bits0 & ~words.getLong(at))
+                | (probe.bits1 & ~words.getLong(at + 8))
+                | (probe.bits2 & ~words.getLong(at + 16))
+                | (probe.bits3 & ~words.getLong(at + 24));
+        return missing == 0;
+    }
+
+    /** A fingerprint and the bits that it sets in a block, two words per long. They are the same in every filter. */
+    public record Probe(long fingerprint, long bits0, long bits1, long bits2, long bits3) {
+        public static Probe of(long fingerprint) {
+            return new Probe(
+                    fingerprint,
+                    pair(fingerprint, 0),
+                    pair(fingerprint, 2),
+                    pair(fingerprint, 4),
+                    pair(fingerprint, 6));
         }
-        return true;
+
+        private static long pair(long fingerprint, int word) {
+            return Integer.toUnsignedLong(bit(fingerprint, word)) | (long) bit(fingerprint, word + 1) << Integer.SIZE;
+        }
     }
 
     /** The memory it takes, in bytes. */

@@ -1,6 +1,7 @@
 package io.stave.engine.format.hint;
 
 import java.nio.ByteBuffer;
+import java.util.Objects;
 import java.util.concurrent.atomic.AtomicReferenceArray;
 import org.jspecify.annotations.Nullable;
 
@@ -66,6 +67,29 @@ public final class SortedHint implements AutoCloseable {
     /** A walk over one run, which begins with {@link Walk#seek}. */
     public Walk walk(int run) {
         return new Walk(run);
+    }
+
+    /**
+     * Returns the entry of a key, or null. Reads at most one block per run and, unlike a walk, caches none.
+     *
+     * @throws BadHintException if something does not verify, or cannot be read
+     */
+    @Nullable
+    HintCursor find(byte[] key) throws BadHintException {
+        HintReader reader = Objects.requireNonNull(kept);
+        for (int run = 0; run < runs(); run++) {
+            int first = index.firstFence(run);
+            int last = index.firstFence(run + 1) - 1;
+            if (index.compare(first, key) <= 0 && index.compare(last, key) >= 0) {
+                int fence = walk(run).find(key);
+                long from = index.offset(fence);
+                HintCursor entry = reader.findInBlock(from, (int) (index.offset(fence + 1) - from), key);
+                if (entry != null) {
+                    return entry;
+                }
+            }
+        }
+        return null;
     }
 
     /**

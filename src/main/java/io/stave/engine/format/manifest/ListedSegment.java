@@ -45,7 +45,7 @@ public record ListedSegment(
         }
         if (length < 0 || (state == State.SEALED && length == 0)) {
             throw new IllegalArgumentException(
-                    "segment " + Long.toHexString(id) + " is " + state + " with a length of " + length + " bytes");
+                    "segment " + id + " is " + state + " with a length of " + length + " bytes");
         }
     }
 

@@ -17,8 +17,6 @@ import org.jspecify.annotations.Nullable;
  * @param sequenceCeiling no sequence above it was ever used; the next process starts above it (I3)
  * @param segmentIdCeiling no segment id above it was ever used; a segment with a larger one shows that this is an older
  *     manifest
- * @param keydir the checksum of the file KEYDIR that the last clean close has written for exactly these segments;
- *     {@link #NO_KEYDIR} if there is none, as in every manifest that is derived from another one
  * @param origins the stores whose segments this one has, or has had, because a checkpoint has copied them. Files of any
  *     other store do not belong here
  * @param segments the live segments, by ascending id; recovery ignores and deletes all other segment files
@@ -31,17 +29,10 @@ public record Manifest(
         long generation,
         long sequenceCeiling,
         long segmentIdCeiling,
-        int keydir,
         List<StoreId> origins,
         List<ListedSegment> segments,
         @Nullable KeptChanges kept,
         History history) {
-
-    /** The name of the file that holds the keydir. */
-    public static final String KEYDIR_FILE = "KEYDIR";
-
-    /** There is no file that holds the keydir. */
-    public static final int NO_KEYDIR = 0;
 
     /**
      * Sorts the segments and checks that they agree with the ceilings.
@@ -58,13 +49,12 @@ public record Manifest(
         sorted.sort(Comparator.comparingLong(ListedSegment::id));
         long previous = 0;
         for (ListedSegment segment : sorted) {
-            String name = "segment " + Long.toHexString(segment.id());
+            String name = "segment " + segment.id();
             if (segment.id() == previous) {
                 throw new IllegalArgumentException(name + " is listed twice");
             }
             if (segment.id() > segmentIdCeiling) {
-                throw new IllegalArgumentException(
-                        name + " is above the ceiling " + Long.toHexString(segmentIdCeiling));
+                throw new IllegalArgumentException(name + " is above the ceiling " + segmentIdCeiling);
             }
             if (segment.maxSequence() > sequenceCeiling) {
                 throw new IllegalArgumentException(
@@ -73,9 +63,6 @@ public record Manifest(
             if (!segment.storeId().equals(storeId) && !(segment.isSealed() && origins.contains(segment.storeId()))) {
                 throw new IllegalArgumentException(
                         name + " is " + segment.state() + " and belongs to store " + segment.storeId());
-            }
-            if (keydir != NO_KEYDIR && !segment.isSealed()) {
-                throw new IllegalArgumentException(name + " is not sealed, and the keydir was written down");
             }
             previous = segment.id();
         }
@@ -90,46 +77,26 @@ public record Manifest(
             long generation,
             long sequenceCeiling,
             long segmentIdCeiling,
-            int keydir,
             List<StoreId> origins,
             List<ListedSegment> segments) {
-        this(
-                storeId,
-                secret,
-                generation,
-                sequenceCeiling,
-                segmentIdCeiling,
-                keydir,
-                origins,
-                segments,
-                null,
-                History.NONE);
+        this(storeId, secret, generation, sequenceCeiling, segmentIdCeiling, origins, segments, null, History.NONE);
     }
 
     /** Returns the first manifest of a new store: no segments, nothing reserved. */
     public static Manifest first(StoreId storeId, StoreSecret secret) {
-        return new Manifest(storeId, secret, 1, 0, 0, NO_KEYDIR, List.of(), List.of());
+        return new Manifest(storeId, secret, 1, 0, 0, List.of(), List.of());
     }
 
     /** Returns the next manifest, with a higher ceiling of sequences. */
     public Manifest withSequenceCeiling(long ceiling) {
         return new Manifest(
-                storeId,
-                secret,
-                generation + 1,
-                ceiling,
-                segmentIdCeiling,
-                NO_KEYDIR,
-                origins,
-                segments,
-                kept,
-                history);
+                storeId, secret, generation + 1, ceiling, segmentIdCeiling, origins, segments, kept, history);
     }
 
     /** Returns the next manifest, with a higher ceiling of segment ids. */
     public Manifest withSegmentIdCeiling(long ceiling) {
         return new Manifest(
-                storeId, secret, generation + 1, sequenceCeiling, ceiling, NO_KEYDIR, origins, segments, kept, history);
+                storeId, secret, generation + 1, sequenceCeiling, ceiling, origins, segments, kept, history);
     }
 
     /** Returns the next manifest, with exactly these segments. */
@@ -140,7 +107,6 @@ public record Manifest(
                 generation + 1,
                 sequenceCeiling,
                 segmentIdCeiling,
-                NO_KEYDIR,
                 origins,
                 newSegments,
                 kept,
@@ -163,52 +129,19 @@ public record Manifest(
                         : segment.withForced(lengths.get(segment.id())))
                 .toList();
         return new Manifest(
-                storeId,
-                secret,
-                generation,
-                sequenceCeiling,
-                segmentIdCeiling,
-                NO_KEYDIR,
-                origins,
-                changed,
-                kept,
-                history);
-    }
-
-    /** Returns the same list, not the next manifest yet, with the checksum of the file that holds its keydir. */
-    public Manifest withKeydir(int checksum) {
-        return new Manifest(
-                storeId,
-                secret,
-                generation,
-                sequenceCeiling,
-                segmentIdCeiling,
-                checksum,
-                origins,
-                segments,
-                kept,
-                history);
+                storeId, secret, generation, sequenceCeiling, segmentIdCeiling, origins, changed, kept, history);
     }
 
     /** Returns the same list, not the next manifest yet, with what is kept for those who follow the store. */
     public Manifest withKept(@Nullable KeptChanges nowKept) {
         return new Manifest(
-                storeId,
-                secret,
-                generation,
-                sequenceCeiling,
-                segmentIdCeiling,
-                keydir,
-                origins,
-                segments,
-                nowKept,
-                history);
+                storeId, secret, generation, sequenceCeiling, segmentIdCeiling, origins, segments, nowKept, history);
     }
 
     /** Returns the same list, not the next manifest yet, with another history. */
     public Manifest withHistory(History next) {
         return new Manifest(
-                storeId, secret, generation, sequenceCeiling, segmentIdCeiling, keydir, origins, segments, kept, next);
+                storeId, secret, generation, sequenceCeiling, segmentIdCeiling, origins, segments, kept, next);
     }
 
     /** The highest sequence in a sealed segment. The history takes it over before a merge can drop that record. */

@@ -35,10 +35,10 @@ import org.jspecify.annotations.Nullable;
  *   +-------+-------+-------+------+--------+--------+--------+--------------+--------------+
  * </pre>
  *
- * then the checksum, u32, of the file KEYDIR that belongs to this MANIFEST, 0 if none does, then the CRC32C, u32, of
- * everything before it. The {@link #HISTORY history} and the {@link #KEPT retention state} follow the origins, and are
- * counted with them. State: 1 active, 2 sealed. Flags: 1 damaged. Origin: 0 for the store's own segment, else which of
- * the origins wrote it, from 1.
+ * then a u32 that is written as 0 and ignored (up to release 0.3, the checksum of a file KEYDIR), then the CRC32C, u32,
+ * of everything before it. The {@link #HISTORY history} and the {@link #KEPT retention state} follow the origins, and
+ * are counted with them. State: 1 active, 2 sealed. Flags: 1 damaged. Origin: 0 for the store's own segment, else which
+ * of the origins wrote it, from 1.
  */
 final class ManifestFormat {
 
@@ -52,7 +52,7 @@ final class ManifestFormat {
     private static final int SECRET_OFFSET = FileHeader.LENGTH;
     private static final int BODY_OFFSET = SECRET_OFFSET + 8 + 8;
     private static final int SEGMENT_LENGTH = 8 + 1 + 1 + 2 + 4 + 8 + 8 + 8 + 8;
-    private static final int KEYDIR_LENGTH = 4;
+    private static final int UNUSED_LENGTH = 4;
     private static final int CHECKSUM_LENGTH = 4;
 
     /**
@@ -84,7 +84,7 @@ final class ManifestFormat {
         return BODY_OFFSET
                 + StoreId.LENGTH * Integer.toUnsignedLong(origins)
                 + SEGMENT_LENGTH * Integer.toUnsignedLong(count)
-                + KEYDIR_LENGTH
+                + UNUSED_LENGTH
                 + CHECKSUM_LENGTH;
     }
 
@@ -131,7 +131,7 @@ final class ManifestFormat {
             file.putLong(segment.length()).putLong(segment.digest());
             file.putLong(segment.minSequence()).putLong(segment.maxSequence());
         }
-        file.putInt(manifest.keydir());
+        file.putInt(0);
         file.putInt(checksum(file, file.position()));
         return file.flip();
     }
@@ -242,7 +242,6 @@ final class ManifestFormat {
                     FileHeader.id(file),
                     file.getLong(SEQUENCE_CEILING_OFFSET),
                     file.getLong(ID_CEILING_OFFSET),
-                    file.getInt(file.limit() - CHECKSUM_LENGTH - KEYDIR_LENGTH),
                     others,
                     segments,
                     kept,

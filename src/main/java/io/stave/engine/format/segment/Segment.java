@@ -239,11 +239,6 @@ public final class Segment {
         return expiredBytes.get();
     }
 
-    /** Adds expired records, which count as garbage already. */
-    public void addExpired(long bytes) {
-        expiredBytes.addAndGet(bytes);
-    }
-
     /** A record has expired, and the keydir no longer points at it. */
     public void expired(int recordLength) {
         removeLive(recordLength);

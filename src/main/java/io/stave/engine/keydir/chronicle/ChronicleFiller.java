@@ -3,6 +3,7 @@ package io.stave.engine.keydir.chronicle;
 import io.stave.engine.keydir.Key;
 import io.stave.engine.keydir.KeydirFiller;
 import io.stave.engine.keydir.Location;
+import io.stave.engine.keydir.NewestRecord;
 import io.stave.engine.keydir.RecordFeed;
 import io.stave.engine.keydir.RecordOrder;
 
@@ -10,12 +11,14 @@ import io.stave.engine.keydir.RecordOrder;
 final class ChronicleFiller implements KeydirFiller<ChronicleKeydir> {
 
     private final Shard[] shards;
+    private final ChronicleKeydir keydir;
 
     // Guarded by this.
     private boolean finished;
 
     ChronicleFiller(Maps maps) {
         shards = ChronicleKeydir.create(maps);
+        keydir = new ChronicleKeydir(shards);
     }
 
     @Override
@@ -65,27 +68,33 @@ final class ChronicleFiller implements KeydirFiller<ChronicleKeydir> {
     }
 
     @Override
-    public synchronized ChronicleKeydir finish() {
+    public synchronized ChronicleKeydir finish(Runnable checkCancelled) {
         if (finished) {
-            throw new IllegalStateException("the filling has ended");
+            throw new IllegalStateException("the filler has finished");
+        }
+        for (Shard shard : shards) {
+            checkCancelled.run();
+            shard.finish();
         }
         finished = true;
-        // In new shards: who offers to one of these from now on must not change the keydir.
-        Shard[] filled = new Shard[shards.length];
-        for (int i = 0; i < shards.length; i++) {
-            shards[i].finish();
-            filled[i] = shards[i].handOver();
-        }
-        return new ChronicleKeydir(filled);
+        return keydir;
+    }
+
+    @Override
+    public ChronicleKeydir keydir() {
+        return keydir;
+    }
+
+    @Override
+    public void lookUp(long high, int low, Key key, NewestRecord newest) {
+        shards[ChronicleKeydir.indexOf(high)].lookUp(key, newest);
     }
 
     @Override
     public synchronized void close() {
         if (!finished) {
             finished = true;
-            for (Shard shard : shards) {
-                shard.close();
-            }
+            keydir.close();
         }
     }
 }

@@ -2,9 +2,7 @@ package io.stave.engine.keydir.chronicle;
 
 import io.stave.engine.keydir.Key;
 import io.stave.engine.keydir.Keydir;
-import io.stave.engine.keydir.KeydirForm;
 import io.stave.engine.keydir.Location;
-import java.nio.ByteBuffer;
 import java.util.function.Consumer;
 
 /**
@@ -32,6 +30,8 @@ import java.util.function.Consumer;
  */
 public final class ChronicleKeydir implements Keydir {
 
+    private static final int SHARD_BITS = 5;
+
     private final Shard[] shards;
 
     ChronicleKeydir(Shard[] shards) {
@@ -39,7 +39,7 @@ public final class ChronicleKeydir implements Keydir {
     }
 
     static Shard[] create(Maps maps) {
-        Shard[] shards = new Shard[KeydirForm.CHRONICLE.parts()];
+        Shard[] shards = new Shard[1 << SHARD_BITS];
         for (int i = 0; i < shards.length; i++) {
             shards[i] = new Shard(maps);
         }
@@ -47,7 +47,7 @@ public final class ChronicleKeydir implements Keydir {
     }
 
     static int indexOf(long high) {
-        return (int) (high >>> Long.SIZE - Integer.numberOfTrailingZeros(KeydirForm.CHRONICLE.parts()));
+        return (int) (high >>> Long.SIZE - SHARD_BITS);
     }
 
     private Shard shard(long high) {
@@ -111,21 +111,6 @@ public final class ChronicleKeydir implements Keydir {
         for (Shard shard : shards) {
             shard.forEach(flags, visitor);
         }
-    }
-
-    @Override
-    public KeydirForm form() {
-        return KeydirForm.CHRONICLE;
-    }
-
-    @Override
-    public ShardImage part(int part) {
-        return shards[part].image();
-    }
-
-    @Override
-    public ByteBuffer bytes(int part) {
-        return shards[part].memory().asReadOnlyBuffer();
     }
 
     @Override

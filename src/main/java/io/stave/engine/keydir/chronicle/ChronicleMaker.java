@@ -1,8 +1,6 @@
 package io.stave.engine.keydir.chronicle;
 
-import io.stave.engine.keydir.KeydirForm;
 import io.stave.engine.keydir.KeydirMaker;
-import java.nio.ByteBuffer;
 import java.util.function.Consumer;
 
 /**
@@ -24,23 +22,13 @@ public final class ChronicleMaker implements KeydirMaker<ChronicleKeydir>, AutoC
     }
 
     @Override
-    public KeydirForm form() {
-        return KeydirForm.CHRONICLE;
+    public boolean holdsKeys() {
+        return true;
     }
 
     @Override
     public ChronicleFiller filler() {
         return new ChronicleFiller(maps);
-    }
-
-    @Override
-    public ChronicleRestorer restorer() {
-        return new ChronicleRestorer(maps);
-    }
-
-    @Override
-    public ShardImage decode(ByteBuffer source) {
-        return ShardImage.decode(source);
     }
 
     /** Frees all memory; the keydirs must not be used any more. */

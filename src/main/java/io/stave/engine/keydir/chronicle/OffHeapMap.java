@@ -1,23 +1,14 @@
 package io.stave.engine.keydir.chronicle;
 
-import java.nio.ByteBuffer;
-import java.nio.charset.StandardCharsets;
 import java.util.Objects;
 import java.util.function.Consumer;
-import java.util.zip.CRC32C;
-import net.openhft.chronicle.hash.impl.BigSegmentHeader;
 import net.openhft.chronicle.hash.serialization.SizeMarshaller;
 import net.openhft.chronicle.map.ChronicleMapBuilder;
 import net.openhft.chronicle.map.ExternalMapQueryContext;
 import net.openhft.chronicle.map.VanillaChronicleMap;
 
 /**
- * One Chronicle Map off the heap, and the only class that knows the layout of its memory.
- *
- * <p>The map never lies in a mapped file: a store into one on a full disk kills the JVM (I9). The file KEYDIR gets a
- * copy of the memory that the library allocates first for a map, which holds all of it unless it had to allocate more.
- * That memory has no addresses in it, because the library shares it between processes. It does have the locks of
- * readers, so they are reset when it is used again.
+ * One Chronicle Map in plain off-heap memory. Never in a mapped file, where a store on a full disk kills the JVM (I9).
  */
 final class OffHeapMap {
 
@@ -100,50 +91,6 @@ final class OffHeapMap {
     void forEach(Consumer<Place> visitor) {
         Place place = new Place();
         map.forEachEntry(entry -> visitor.accept(entry.value().getUsing(place)));
-    }
-
-    /** Whether the library had to allocate more memory, so that not all of the map is in the first piece. */
-    boolean hasRunOver() {
-        return map.hasExtraTierBulks();
-    }
-
-    /** A checksum of the map's layout, which another release of the library may change. */
-    int layout() {
-        String layout = map.persistedDataVersion()
-                + ' '
-                + bytes
-                + ' '
-                + map.actualSegments
-                + ' '
-                + map.chunkSize
-                + ' '
-                + map.actualChunksPerSegmentTier
-                + ' '
-                + map.tierSize
-                + ' '
-                + map.tierHashLookupCapacity
-                + ' '
-                + map.tierHashLookupSlotSize
-                + ' '
-                + map.segmentHeadersOffset
-                + ' '
-                + map.headerSize;
-        CRC32C crc = new CRC32C();
-        crc.update(layout.getBytes(StandardCharsets.UTF_8));
-        return (int) crc.getValue();
-    }
-
-    /** The first piece of memory, valid while the map is open. */
-    ByteBuffer memory() {
-        ByteBuffer memory = map.tierBytesStore(1).toTemporaryDirectByteBuffer();
-        return memory.clear().limit((int) bytes);
-    }
-
-    /** To be called after the memory was filled with that of another map, in which there may have been readers. */
-    void resetLocks() {
-        for (int i = 0; i < map.segments(); i++) {
-            BigSegmentHeader.INSTANCE.resetLock(map.segmentHeaderAddress(i));
-        }
     }
 
     void close() {

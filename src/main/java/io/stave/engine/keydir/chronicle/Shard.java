@@ -2,8 +2,8 @@ package io.stave.engine.keydir.chronicle;
 
 import io.stave.engine.keydir.Key;
 import io.stave.engine.keydir.Location;
+import io.stave.engine.keydir.NewestRecord;
 import io.stave.engine.keydir.RecordOrder;
-import java.nio.ByteBuffer;
 import java.util.Objects;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
@@ -26,6 +26,7 @@ final class Shard {
     private volatile boolean closed;
 
     // Guarded by this.
+    private boolean filling = true;
     private long keyBytes;
     private int tombstones;
     private long expected;
@@ -50,6 +51,17 @@ final class Shard {
         return true;
     }
 
+    /** As {@link io.stave.engine.keydir.KeydirFiller#lookUp}. */
+    void lookUp(Key key, NewestRecord newest) {
+        OffHeapMap current = offHeap;
+        Probe probe = Probe.of(key);
+        if (current == null) {
+            ensureOpen();
+        } else if (current.get(probe)) {
+            newest.offer(probe.place.order, probe.place.segment, probe.place.packed);
+        }
+    }
+
     int count() {
         return count;
     }
@@ -67,6 +79,9 @@ final class Shard {
     // ---- writers, with the monitor
 
     synchronized boolean put(Key key, int segment, long packed, Location previous) {
+        if (filling) {
+            return offer(key, RecordOrder.LIVE_PUT, segment, packed, true, previous);
+        }
         Probe probe = Probe.of(key);
         boolean there = lookUp(probe);
         int oldSegment = probe.place.segment;
@@ -79,6 +94,10 @@ final class Shard {
     }
 
     synchronized boolean remove(Key key, Location previous) {
+        if (filling) {
+            // An older put may still be offered.
+            return offer(key, RecordOrder.LIVE_TOMBSTONE, 0, 0, true, previous);
+        }
         Probe probe = Probe.of(key);
         if (!lookUp(probe)) {
             return false;
@@ -92,8 +111,7 @@ final class Shard {
         if (!lookUp(probe) || !standsAt(probe.place, segment, offset)) {
             return false;
         }
-        remove(probe, previous);
-        return true;
+        return remove(key, previous);
     }
 
     synchronized boolean replace(Key key, int segment, int offset, int newSegment, int newOffset) {
@@ -101,12 +119,24 @@ final class Shard {
         if (!lookUp(probe) || !standsAt(probe.place, segment, offset)) {
             return false;
         }
-        set(probe, true, newSegment, Location.withOffset(probe.place.packed, newOffset), 0);
+        set(probe, true, newSegment, Location.withOffset(probe.place.packed, newOffset), probe.place.order);
         return true;
     }
 
     /** As {@link io.stave.engine.keydir.RecordFeed#offer} says; {@code order} is a {@link RecordOrder}. */
     synchronized boolean offer(Key key, long order, int segment, long packed, Location superseded) {
+        if (!filling) {
+            throw new IllegalStateException("the filler has finished");
+        }
+        OffHeapMap current = offHeap;
+        if (current != null && current.plan.entries() < expected) {
+            OffHeapMap unused = rebuild(current, current.plan.atLeast(expected), true);
+        }
+        return offer(key, order, segment, packed, false, superseded);
+    }
+
+    /** A {@code live} offer is a write, which always wins. */
+    private boolean offer(Key key, long order, int segment, long packed, boolean live, Location superseded) {
         Probe probe = Probe.of(key);
         Place present = probe.place;
         if (!lookUp(probe)) {
@@ -114,7 +144,8 @@ final class Shard {
             tombstones += RecordOrder.tombstones(order);
             return false;
         }
-        int newer = RecordOrder.compare(order, segment, packed, present.order, present.segment, present.packed);
+        int newer =
+                live ? 1 : RecordOrder.compare(order, segment, packed, present.order, present.segment, present.packed);
         if (newer <= 0) {
             superseded.set(segment, packed);
             return newer < 0 && !RecordOrder.isTombstone(order);
@@ -140,7 +171,7 @@ final class Shard {
         }
     }
 
-    /** The first record allocates a map for {@code keys} keys. */
+    /** The next offer makes room for {@code keys} keys. */
     synchronized void expect(long keys) {
         expected = keys;
     }
@@ -150,6 +181,7 @@ final class Shard {
         ensureOpen();
         OffHeapMap current = offHeap;
         if (current == null) {
+            filling = false;
             return;
         }
         int live = count - tombstones;
@@ -162,60 +194,8 @@ final class Shard {
         }
         count = live;
         tombstones = 0;
-    }
-
-    /** Moves everything to a new shard, and closes this one. */
-    synchronized Shard handOver() {
-        Shard heir = new Shard(maps);
-        heir.inherit(offHeap, count, keyBytes);
-        offHeap = null;
-        closed = true;
-        return heir;
-    }
-
-    private synchronized void inherit(@Nullable OffHeapMap map, int keys, long bytesOfKeys) {
-        offHeap = map;
-        count = keys;
-        keyBytes = bytesOfKeys;
-    }
-
-    synchronized ShardImage image() {
-        ensureOpen();
-        OffHeapMap current = offHeap;
-        if (current == null) {
-            return ShardImage.EMPTY;
-        }
-        for (int i = 0; current.hasRunOver() && i < MOST_DOUBLINGS; i++) {
-            current = rebuild(current, current.plan.doubled(), true);
-        }
-        return new ShardImage(current.layout(), count, keyBytes, current.plan, current.bytes);
-    }
-
-    synchronized ByteBuffer memory() {
-        OffHeapMap current = offHeap;
-        return current == null ? ByteBuffer.allocate(0) : current.memory();
-    }
-
-    /** Uses a map that the caller is going to fill before anybody reads it; returns its memory. */
-    synchronized ByteBuffer restore(ShardImage image) {
-        OffHeapMap map = maps.make(image.plan());
-        if (map.layout() != image.layout() || map.bytes != image.bytes()) {
-            maps.free(map);
-            throw new IllegalArgumentException(
-                    "the library lays maps out in another way than the one that left this keydir");
-        }
-        offHeap = map;
-        count = image.keys();
-        keyBytes = image.keyBytes();
-        return map.memory();
-    }
-
-    /** The map was filled. */
-    synchronized void restored() {
-        OffHeapMap current = offHeap;
-        if (current != null) {
-            current.resetLocks();
-        }
+        expected = 0;
+        filling = false;
     }
 
     synchronized void close() {

@@ -1,6 +1,7 @@
 package io.stave.server.cluster.group;
 
 import io.stave.engine.io.DurableFiles;
+import io.stave.engine.segments.StoreFiles;
 import io.stave.server.replica.Replica;
 import java.io.IOException;
 import java.nio.file.DirectoryStream;
@@ -18,7 +19,7 @@ public final class ReplicaFiles {
     private static final String SOURCE = "snapshot-source";
 
     /** What a store makes again by itself. */
-    private static final Set<String> LEFT_OUT = Set.of("KEYDIR", "LOCK", "STATS");
+    private static final Set<String> LEFT_OUT = Set.of(StoreFiles.OLD_KEYDIR, "LOCK", "STATS");
 
     private final Path root;
     private final Replica replica;

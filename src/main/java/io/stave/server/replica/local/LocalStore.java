@@ -15,6 +15,7 @@ import io.stave.server.replica.Housekeeping;
 import io.stave.server.replica.KeyWatch;
 import io.stave.server.replica.KeyWatch.Watched;
 import io.stave.server.replica.LocalReplica;
+import io.stave.server.replica.Replica;
 import io.stave.server.replica.ReplicaState;
 import io.stave.server.replica.Scans;
 import io.stave.server.replica.ShardUnion;
@@ -201,6 +202,7 @@ public final class LocalStore implements KeyValueService {
         LateClock clock = new LateClock(options.clock());
         Stave store = Stave.open(directory, options.clock(clock));
         try {
+            Replica.awaitKeydir(store);
             byte[] form = store.get(MARKER.stored());
             if (form == null) {
                 // The backup of a cluster has what a replica had.

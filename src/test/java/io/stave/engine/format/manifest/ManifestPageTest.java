@@ -21,7 +21,6 @@ class ManifestPageTest {
                 9,
                 10_000,
                 64,
-                Manifest.NO_KEYDIR,
                 List.of(origin),
                 List.of(
                         ListedSegment.sealed(origin, 5, 8192, 0x0123456789ABCDEFL, 1, 30),

@@ -17,7 +17,6 @@ import java.nio.file.NoSuchFileException;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
-import java.util.Map;
 import java.util.zip.CRC32C;
 import net.jqwik.api.Arbitraries;
 import net.jqwik.api.Arbitrary;
@@ -68,9 +67,6 @@ class ManifestProperties {
                             generation,
                             sequences,
                             Long.MAX_VALUE,
-                            legal.stream().allMatch(ListedSegment::isSealed)
-                                    ? (int) secret.longValue()
-                                    : Manifest.NO_KEYDIR,
                             legal.stream()
                                     .map(ListedSegment::storeId)
                                     .filter(id -> !id.equals(storeId))
@@ -140,7 +136,6 @@ class ManifestProperties {
                 1,
                 100,
                 9,
-                Manifest.NO_KEYDIR,
                 List.of(),
                 List.of(ListedSegment.active(STORE, 8, 1), ListedSegment.sealed(STORE, 9, 4096, 5, 6, 7)));
         int first = 80;
@@ -246,19 +241,5 @@ class ManifestProperties {
         SimulatedDirectory directory = new SimulatedDirectory();
         directory.damage(ManifestFile.NAME, bytes);
         return ManifestFile.read(directory);
-    }
-
-    /** What was written down of the keydir is that of one list of segments. */
-    @Property(tries = 100)
-    void noManifestVouchesForTheKeydirOfTheOneBefore(@ForAll("manifests") Manifest manifest) {
-        List<Manifest> next = List.of(
-                manifest.withSequenceCeiling(Long.MAX_VALUE),
-                manifest.withSegmentIdCeiling(Long.MAX_VALUE),
-                manifest.withSegments(manifest.segments()),
-                manifest.withForced(Map.of()));
-        next.forEach(derived -> assertEquals(Manifest.NO_KEYDIR, derived.keydir()));
-        List<ListedSegment> sealed =
-                manifest.segments().stream().filter(ListedSegment::isSealed).toList();
-        assertEquals(7, manifest.withSegments(sealed).withKeydir(7).keydir());
     }
 }

@@ -1,0 +1,53 @@
+package io.stave.engine;
+
+import io.stave.CorruptionException;
+import io.stave.engine.format.manifest.ListedSegment;
+import io.stave.engine.recovery.KeydirLoad;
+import io.stave.engine.recovery.Recovery;
+import java.io.IOException;
+import java.util.List;
+
+/** The end of a recovery whose keydir was loaded in the background: what a small store does during the open. */
+final class LoadCompletion implements KeydirLoad.Observer {
+
+    private final StoreComponents store;
+    private final Recovery.Recovered recovered;
+    private List<Long> orphanedBlobs = List.of();
+
+    LoadCompletion(StoreComponents store, Recovery.Recovered recovered) {
+        this.store = store;
+        this.recovered = recovered;
+    }
+
+    @Override
+    public void filled() throws IOException {
+        if (store.health.failed()) {
+            return; // a store that has stopped changes no file (I8)
+        }
+        for (ListedSegment segment : recovered.manifest().segments()) {
+            if (!store.closed) {
+                Recovery.trim(store.directory, recovered.manifest().storeId(), segment);
+            }
+        }
+        orphanedBlobs = recovered.blobs().take();
+    }
+
+    @Override
+    public void completed(List<ListedSegment> withoutHint) {
+        store.sealer.tidyUp(List.of(), withoutHint);
+        if (!orphanedBlobs.isEmpty()) {
+            // A write during the load may have replaced the last reference. It must be durable before the blob goes,
+            // and a snapshot may still need the blob.
+            store.writeQueue.force();
+            orphanedBlobs.forEach(id -> store.snapshots.releaseBlob(0, () -> store.blobs.delete(id)));
+        }
+    }
+
+    @Override
+    public void failed(Throwable failure) {
+        if (failure instanceof CorruptionException damage) {
+            store.events.corruption(damage);
+        }
+        store.health.fail(failure);
+    }
+}

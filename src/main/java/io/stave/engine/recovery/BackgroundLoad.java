@@ -1,0 +1,165 @@
+package io.stave.engine.recovery;
+
+import io.stave.StaveException;
+import io.stave.StoreClosedException;
+import io.stave.StoreIOException;
+import io.stave.engine.common.Worker;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.function.BooleanSupplier;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+
+/** The thread of a deferred {@link KeydirLoad}: runs it once, lets others wait for it, and cancels it. Thread-safe. */
+final class BackgroundLoad {
+
+    /** The load, or a part of it. */
+    @FunctionalInterface
+    interface Step {
+        void run() throws IOException;
+    }
+
+    private final Path store;
+    private final boolean inline;
+
+    private volatile boolean complete;
+    private volatile boolean cancelled;
+
+    // Guarded by this.
+    private @Nullable StaveException failure;
+    private @Nullable Thread thread;
+
+    /** The load, if it has no thread and has not begun. The first caller that waits runs it. */
+    private @Nullable Runnable unstarted;
+
+    BackgroundLoad(Path store, boolean inline) {
+        this.store = store;
+        this.inline = inline;
+    }
+
+    /** There is nothing to load. */
+    void skip() {
+        complete = true;
+    }
+
+    /** Starts {@code load}. Waiting callers return when it has ended; {@code then} or {@code failed} runs next. */
+    synchronized void start(Step load, Runnable then, Consumer<Throwable> failed) {
+        Runnable body = () -> run(load, then, failed);
+        if (inline) {
+            unstarted = body;
+            return;
+        }
+        Thread created = new Thread(body, "stave-keydir");
+        created.setDaemon(true);
+        created.start();
+        thread = created;
+    }
+
+    private void run(Step load, Runnable then, Consumer<Throwable> failed) {
+        try {
+            load.run();
+            complete = true;
+            progressed();
+            then.run();
+        } catch (IOException | RuntimeException | Error e) {
+            try {
+                if (!cancelled) {
+                    failed.accept(e); // first, so that a caller who gets the exception finds the store stopped
+                }
+            } finally {
+                fail(e);
+            }
+        }
+    }
+
+    /** Runs a part of the load on the calling thread, and reports a failure as {@link #await} would. */
+    void runStep(Step step) {
+        try {
+            step.run();
+        } catch (IOException e) {
+            throw translate(e);
+        }
+    }
+
+    private synchronized void fail(Throwable cause) {
+        notifyAll();
+        cancelled = true; // ends the waits even if the next line runs out of memory
+        failure = translate(cause);
+    }
+
+    private StaveException translate(Throwable cause) {
+        return cause instanceof StaveException known
+                ? known
+                : new StoreIOException(
+                        "cannot load the keydir of " + store + ": " + cause,
+                        cause instanceof IOException io ? io : new IOException(cause));
+    }
+
+    /** Wakes the callers of {@link #awaitUntil}. */
+    synchronized void progressed() {
+        notifyAll();
+    }
+
+    boolean isComplete() {
+        return complete;
+    }
+
+    void await() {
+        if (!complete) {
+            Runnable body = takeUnstarted();
+            if (body != null) {
+                body.run();
+            }
+            awaitUntil(() -> complete);
+        }
+    }
+
+    private synchronized @Nullable Runnable takeUnstarted() {
+        Runnable body = unstarted;
+        unstarted = null;
+        return body;
+    }
+
+    /** Waits for a condition; throws if the load ends without meeting it. An interrupt does not end the wait (I13). */
+    synchronized void awaitUntil(BooleanSupplier condition) {
+        boolean interrupted = false;
+        try {
+            while (!condition.getAsBoolean()) {
+                if (cancelled) {
+                    throw ended();
+                }
+                try {
+                    wait();
+                } catch (InterruptedException e) {
+                    interrupted = true;
+                }
+            }
+        } finally {
+            if (interrupted) {
+                Thread.currentThread().interrupt();
+            }
+        }
+    }
+
+    /** Called by the loading threads at each record. */
+    void checkCancelled() {
+        if (cancelled) {
+            throw ended();
+        }
+    }
+
+    private synchronized StaveException ended() {
+        return failure == null ? new StoreClosedException() : failure;
+    }
+
+    void cancel() {
+        Thread running;
+        synchronized (this) {
+            cancelled = true;
+            unstarted = null;
+            running = thread;
+            notifyAll();
+        }
+        Worker.joinUninterruptibly(running);
+    }
+}

@@ -1,0 +1,333 @@
+package io.stave.engine.recovery;
+
+import io.stave.RecoveryProgress;
+import io.stave.RecoveryReport;
+import io.stave.StoreClosedException;
+import io.stave.engine.common.Parallel;
+import io.stave.engine.common.ProgressMeter;
+import io.stave.engine.format.hint.BadHintException;
+import io.stave.engine.format.hint.HintLookup;
+import io.stave.engine.format.manifest.ListedSegment;
+import io.stave.engine.format.segment.RecordFormat;
+import io.stave.engine.format.segment.RecordVisitor;
+import io.stave.engine.format.segment.Segment;
+import io.stave.engine.io.StoreDirectory;
+import io.stave.engine.keydir.KeyHash;
+import io.stave.engine.keydir.Keydir;
+import io.stave.engine.keydir.KeydirFiller;
+import io.stave.engine.keydir.KeydirMaker;
+import io.stave.engine.recovery.LoadingKeydir.Pending;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Objects;
+import java.util.function.Consumer;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Loads the keydir of a store that is being opened, for writing or read-only.
+ *
+ * <p>A small store is loaded during the open. In a large one, only the segments without a usable hint are; the other
+ * hints are deferred to a {@link BackgroundLoad}, newest first, while a {@link LoadingKeydir} serves reads and writes.
+ * Whatever needs the whole keydir or exact live bytes, a merge above all, must {@link #await} the load.
+ *
+ * <p>The opening thread calls {@link #loadNow}, {@link #attach} and {@link #start}, in this order. The other methods
+ * are thread-safe.
+ */
+public final class KeydirLoad {
+
+    /** Up to this many hint entries are loaded during the open, which takes about a tenth of a second. */
+    public static final long EAGER_KEYS = 250_000;
+
+    /**
+     * How a store loads its keydir.
+     *
+     * @param retire runs its argument once all current readers have left
+     * @param inline whether to use no other thread; a deferred load then runs in the first call that waits for it
+     * @param eagerKeys {@link #EAGER_KEYS}, except in tests
+     */
+    public record Settings(KeydirMaker<?> maker, Consumer<Runnable> retire, boolean inline, long eagerKeys) {
+
+        int threads() {
+            return inline ? 1 : Runtime.getRuntime().availableProcessors();
+        }
+    }
+
+    private final StoreDirectory directory;
+    private final SealedFiles.Opener files;
+    private final Settings settings;
+    private final KeydirFiller<?> filler;
+    private final RecordLoader<?> records;
+    private final SegmentLoader eager;
+    private final SegmentLoader deferred;
+    private final BackgroundLoad background;
+
+    // Set by the opening thread.
+    private @Nullable LoadingKeydir loading;
+    private long expectedKeys;
+
+    /** The segments at the end of the open, and their lengths then. */
+    private List<Segment> segments = List.of();
+
+    private long[] lengths = {};
+
+    private volatile @Nullable RecoveryReport report;
+
+    /** Reads hints from {@code directory} and segments through {@code files}. */
+    public KeydirLoad(
+            StoreDirectory directory,
+            SealedFiles.Opener files,
+            KeyHash hash,
+            Settings settings,
+            ProgressMeter progress) {
+        this.directory = directory;
+        this.files = files;
+        this.settings = settings;
+        this.filler = settings.maker.filler();
+        this.background = new BackgroundLoad(directory.path(), settings.inline);
+        this.records = new RecordLoader<>(directory, hash, filler, background::checkCancelled);
+        this.eager = segmentLoader(progress);
+        this.deferred = segmentLoader(new ProgressMeter(RecoveryProgress.NONE));
+    }
+
+    private SegmentLoader segmentLoader(ProgressMeter progress) {
+        return new SegmentLoader(directory, files, records, progress, settings.threads(), settings.maker.holdsKeys());
+    }
+
+    /** Returns a visitor that loads the records of an unsealed segment; for one thread, before {@link #attach}. */
+    public RecordVisitor visitor(long segmentId) {
+        return records.visitor(segmentId);
+    }
+
+    /** Loads those of the sealed segments that cannot be deferred, and checks that the others exist. */
+    public void loadNow(List<ListedSegment> sealed) throws IOException {
+        loadNow(sealed, List.of(), 0);
+    }
+
+    /** Also runs {@code others}, which load the unsealed segments among {@code all} and read {@code bytes}. */
+    void loadNow(List<ListedSegment> all, List<SegmentLoader.Part> others, long bytes) throws IOException {
+        List<Pending> pending = defer(all);
+        List<ListedSegment> now = new ArrayList<>(all);
+        if (!pending.isEmpty()) {
+            loading = new LoadingKeydir(filler, pending, this::awaitLoaded);
+            for (Pending each : pending) {
+                SealedFiles.check(files, each.segment());
+                expectedKeys += each.hint().reader().entries();
+            }
+            now.removeAll(pending.stream().map(Pending::segment).collect(Collectors.toSet()));
+        }
+        long keys = records.estimate(now);
+        expectedKeys += keys;
+        filler.expect(keys);
+        eager.load(now.stream().filter(ListedSegment::isSealed).toList(), others, bytes);
+    }
+
+    /** Returns the segments to load in the background, newest first; none if the store is small. */
+    private List<Pending> defer(List<ListedSegment> all) {
+        List<Pending> pending = new ArrayList<>();
+        if (all.stream().mapToLong(ListedSegment::length).sum() / RecordFormat.HEADER_LENGTH <= settings.eagerKeys()) {
+            return pending;
+        }
+        long entries = 0;
+        for (ListedSegment segment : all) {
+            HintLookup hint = segment.isSealed() ? usableHint(segment) : null;
+            if (hint != null) {
+                pending.add(new Pending(segment, hint));
+                entries += hint.reader().entries();
+            }
+        }
+        if (entries <= settings.eagerKeys()) {
+            pending.forEach(each -> each.hint().release());
+            pending.clear();
+        }
+        pending.sort(Comparator.comparingLong(each -> -each.segment().maxSequence()));
+        return pending;
+    }
+
+    private @Nullable HintLookup usableHint(ListedSegment segment) {
+        try {
+            HintLookup hint =
+                    HintLookup.open(directory, segment.storeId(), segment.id(), segment.length(), segment.digest());
+            if (settings.maker.holdsKeys() && RecordLoader.mayLackKeys(hint.reader(), segment)) {
+                hint.release();
+                return null;
+            }
+            return hint;
+        } catch (BadHintException e) {
+            return null; // loading the segment reports it
+        }
+    }
+
+    /**
+     * Ends the part of the load that belongs to the open, and sets the counters of the mapped segments. Until a
+     * deferred load is complete, each segment counts as entirely live, so that enough disk space is kept free to merge
+     * it.
+     */
+    public void attach(List<Segment> mapped) {
+        segments = List.copyOf(mapped);
+        lengths = mapped.stream().mapToLong(Segment::length).toArray();
+        mapped.forEach(segment -> segment.addLive(segment.length()));
+        records.flushAll();
+        if (loading == null) {
+            finish();
+        }
+    }
+
+    private void finish() {
+        Keydir unused = records.finish();
+        for (int i = 0; i < lengths.length; i++) {
+            Segment segment = segments.get(i);
+            records.tally(segment.id()).addTo(segment);
+            segment.addLive(-lengths[i]);
+        }
+        segments = List.of();
+    }
+
+    /** The keydir to read and write. */
+    public Keydir keydir() {
+        return loading == null ? filler.keydir() : loading;
+    }
+
+    /** Whether the open has left hints to the background. */
+    public boolean isDeferred() {
+        return loading != null;
+    }
+
+    /** Completes what the open has found with what it has loaded. A deferred load later adds its own part. */
+    public RecoveryReport report(RecoveryReport found) {
+        RecoveryReport atOpen =
+                withLoaded(found, eager, loading == null ? filler.keydir().count() : 0);
+        report = atOpen;
+        return atOpen;
+    }
+
+    /** The report so far; final after {@link #await}. */
+    public RecoveryReport report() {
+        return Objects.requireNonNull(report);
+    }
+
+    private static RecoveryReport withLoaded(RecoveryReport report, SegmentLoader loader, long keys) {
+        return new RecoveryReport(
+                report.duration(),
+                report.created(),
+                report.clean(),
+                report.segments(),
+                false,
+                null,
+                report.segmentsFromHints() + loader.fromHints(),
+                report.segmentsScanned() + loader.scanned(),
+                report.segmentsSealed(),
+                report.bytesScanned() + loader.bytesScanned(),
+                keys,
+                Stream.concat(report.hintsRejected().stream(), loader.rejected().stream())
+                        .toList(),
+                report.cuts(),
+                report.droppedSegments(),
+                report.strayFilesDeleted());
+    }
+
+    /** The segments whose hint the open has found missing or damaged. */
+    List<ListedSegment> withoutHint() {
+        return eager.withoutHint();
+    }
+
+    /** What the owner of a deferred load does on the loading thread. */
+    public interface Observer {
+
+        /** The keydir is complete. {@link #await} returns after this has. */
+        default void filled() throws IOException {}
+
+        /** Called after {@link #filled}, with the segments whose hint turned out to be damaged. */
+        default void completed(List<ListedSegment> withoutHint) {}
+
+        /** The keydir will never be complete. Lookups that need no damaged hint still work. */
+        void failed(Throwable failure);
+    }
+
+    /** Starts the deferred load, if there is one. */
+    public void start(Observer observer) {
+        LoadingKeydir keydir = loading;
+        if (keydir == null) {
+            background.skip();
+            return;
+        }
+        background.start(
+                () -> {
+                    filler.expect(expectedKeys);
+                    Parallel.forEach(SegmentLoader.THREAD, keydir.pending(), settings.threads(), this::load);
+                    finish();
+                    keydir.filled();
+                    report = withLoaded(report(), deferred, keydir.count());
+                    observer.filled();
+                },
+                () -> observer.completed(deferred.withoutHint()),
+                observer::failed);
+    }
+
+    private void load(Pending each) throws IOException {
+        background.checkCancelled();
+        deferred.load(each.segment());
+        records.flush();
+        Objects.requireNonNull(loading).loaded(each);
+        background.progressed();
+        settings.retire.accept(each.hint()::release);
+    }
+
+    /** Loads the newest deferred segment of an inline store, for tests; returns whether there was one. */
+    public boolean loadNext() throws IOException {
+        List<Pending> pending = loading == null ? List.of() : loading.pending();
+        if (!pending.isEmpty()) {
+            load(pending.get(0));
+        }
+        return !pending.isEmpty();
+    }
+
+    /** Called by a lookup that has met a damaged hint, possibly under the lock of the write queue. */
+    private void awaitLoaded(Pending damaged) {
+        if (settings.inline) {
+            background.runStep(() -> load(damaged));
+        } else {
+            background.awaitUntil(
+                    () -> !Objects.requireNonNull(loading).pending().contains(damaged));
+        }
+    }
+
+    /** Whether {@link #await} would return at once. */
+    public boolean isComplete() {
+        return background.isComplete();
+    }
+
+    /**
+     * Waits until the keydir is complete.
+     *
+     * @throws io.stave.StaveException if the load has failed, or the store was closed first
+     */
+    public void await() {
+        background.await();
+    }
+
+    /** Waits for the final report. If the store was closed first, returns the report so far. */
+    public RecoveryReport awaitReport() {
+        try {
+            await();
+        } catch (StoreClosedException e) {
+            return report();
+        }
+        return report();
+    }
+
+    /** Stops a deferred load and waits for its threads. Lookups and writes still work. */
+    public void cancel() {
+        background.cancel();
+    }
+
+    /** Releases the hints after a failed open. The tables belong to the owner of the keydir's memory. */
+    public void abandon() {
+        if (loading != null) {
+            loading.pending().forEach(each -> each.hint().release());
+        }
+    }
+}

@@ -1,0 +1,357 @@
+package io.stave.engine.recovery;
+
+import static org.junit.jupiter.api.Assertions.assertArrayEquals;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertNotEquals;
+import static org.junit.jupiter.api.Assertions.assertNull;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.stave.Batch;
+import io.stave.CorruptionException;
+import io.stave.Durability;
+import io.stave.Entry;
+import io.stave.MergePolicy;
+import io.stave.MergeReport;
+import io.stave.Options;
+import io.stave.Range;
+import io.stave.ReadOnlyStave;
+import io.stave.Snapshot;
+import io.stave.Stats;
+import io.stave.Stave;
+import io.stave.StaveException;
+import io.stave.StaveReader;
+import io.stave.StoreFailedException;
+import io.stave.engine.Engine;
+import io.stave.engine.Inside;
+import io.stave.engine.ReadOnlyEngine;
+import io.stave.engine.format.hint.HintFile;
+import io.stave.engine.format.segment.SegmentNames;
+import io.stave.engine.io.CrashState;
+import io.stave.engine.io.FileHeader;
+import io.stave.engine.io.SimulatedDirectory;
+import io.stave.engine.keydir.ChosenKeydir;
+import io.stave.engine.model.Held;
+import io.stave.engine.model.Keys;
+import io.stave.engine.model.SimulatedProcess;
+import io.stave.engine.segments.StoreFiles;
+import io.stave.engine.support.Background;
+import io.stave.engine.support.GateDirectory;
+import io.stave.engine.support.GateDirectory.Act;
+import io.stave.engine.support.GateDirectory.Gate;
+import io.stave.engine.support.QuietLog;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.Iterator;
+import java.util.List;
+import java.util.Map;
+import java.util.Random;
+import java.util.TreeMap;
+import java.util.stream.LongStream;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.ExtendWith;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.MethodSource;
+
+/** A store that serves from its hints while its keydir loads must behave like one that has loaded it. */
+@ExtendWith(QuietLog.class)
+class KeydirLoadTest {
+
+    private static final int KEYS = 24;
+    private static final int BLOB_THRESHOLD = 3000;
+    private static final Options OPTIONS = ChosenKeydir.in(Options.defaults()
+            .segmentLength(4096)
+            .blobThreshold(BLOB_THRESHOLD)
+            .durability(Durability.OS)
+            .mergePolicy(MergePolicy.manual()));
+
+    private final Map<Integer, Held> expected = new TreeMap<>();
+    private SimulatedDirectory disk = new SimulatedDirectory();
+    private Random random = new Random(1);
+
+    static LongStream seeds() {
+        return LongStream.rangeClosed(1, 30);
+    }
+
+    @ParameterizedTest
+    @MethodSource("seeds")
+    void writesSnapshotsAndRangesAreCorrectAtEveryStageOfTheLoad(long seed) throws IOException {
+        random = new Random(seed);
+        createStore();
+        for (int life = 0; life < 3; life++) {
+            try (Stave store = openDeferred()) {
+                Map<Integer, Held> before = new TreeMap<>(expected);
+                try (Snapshot snapshot = store.snapshot()) {
+                    do {
+                        write(store, random.nextInt(6));
+                        assertContents(store);
+                        assertEquals(expected, range(store));
+                    } while (Inside.loadNextHint(store) && random.nextInt(20) > 0);
+                    if (life == 1) {
+                        Inside.keydirLoad(store).await();
+                    }
+                    assertEquals(before, collect(snapshot.entries()));
+                }
+                if (life > 0) {
+                    assertExactStatistics(store);
+                    store.merge();
+                    assertContents(store);
+                }
+            }
+            restart();
+        }
+    }
+
+    @Test
+    void readsAndWritesDoNotCompleteTheLoad() throws IOException {
+        createStore();
+        try (Stave store = openDeferred()) {
+            write(store, 30);
+            assertContents(store);
+            assertTrue(store.health().ready());
+            assertFalse(Inside.keydirLoad(store).isComplete());
+        }
+    }
+
+    @Test
+    void readerRefreshesWhileItsKeydirLoads() throws IOException {
+        createStore();
+        try (Stave writer = Engine.open(new SimulatedProcess(disk), OPTIONS, true);
+                ReadOnlyStave reader = ReadOnlyEngine.open(new SimulatedProcess(disk), OPTIONS, true, 0)) {
+            assertContents(reader);
+            for (int round = 0; round < 6; round++) {
+                write(writer, 8);
+                if (round % 3 == 1) {
+                    writer.merge();
+                }
+                Inside.periodicSync(writer).mark();
+                reader.refresh();
+                assertContents(reader);
+            }
+            assertEquals(expected.size(), reader.stats().keys());
+        }
+    }
+
+    @Test
+    void concurrentWritesAreNeverOverwrittenByTheLoader() throws IOException {
+        createStore();
+        for (int life = 0; life < 20; life++) {
+            try (Stave store = Engine.open(disk, OPTIONS, false, 0)) {
+                for (int step = 0; step < 10; step++) {
+                    write(store, 1);
+                    assertContents(store);
+                }
+                assertEquals(expected.size(), store.stats().keys());
+                assertContents(store);
+            }
+            restart();
+        }
+    }
+
+    @Test
+    void mergeAndStatisticsWaitForTheLoad() throws Exception {
+        createStore();
+        GateDirectory directory = new GateDirectory(disk);
+        Gate loader = directory.hold(Act.READ, name -> name.equals(HintFile.name(1)) && isLoaderThread());
+        try (Stave store = Engine.open(directory, OPTIONS, false, 0)) {
+            loader.awaitArrivals(1);
+            Background<MergeReport> merge = Background.run(store::merge).awaitWaiting();
+            Background<Stats> stats = Background.run(store::stats).awaitWaiting();
+            write(store, 10);
+            assertFalse(merge.done() || stats.done());
+            directory.open(loader);
+            assertFalse(merge.join().inputs().isEmpty());
+            assertEquals(expected.size(), stats.join().keys());
+            assertContents(store);
+        }
+    }
+
+    private static boolean isLoaderThread() {
+        String name = Thread.currentThread().getName();
+        return name.startsWith("stave-keydir") || name.startsWith(SegmentLoader.THREAD);
+    }
+
+    @Test
+    void closeOfAStoreThatWasOnlyReadWritesOnlyTheManifest() throws IOException {
+        createStore();
+        GateDirectory directory = new GateDirectory(disk);
+        List<String> written = new ArrayList<>();
+        Stave store = Engine.open(directory, OPTIONS, true, 0);
+        assertContents(store);
+        directory.rule((act, name, position, length) -> {
+            if (act == Act.WRITE) {
+                written.add(name);
+            }
+        });
+        store.close();
+        assertEquals(List.of("MANIFEST.tmp"), written.stream().distinct().toList());
+    }
+
+    @Test
+    void everyDamagedByteOfAHintCostsOnlyTimeAndIsRepaired() throws IOException {
+        createStore();
+        String name = HintFile.name(newestSegment());
+        byte[] intact = disk.content(name);
+        for (int offset = 0; offset < intact.length; offset++) {
+            SimulatedDirectory copy = disk.afterCrash(CrashState.everything());
+            copy.damage(name, flipped(intact, offset));
+            try (Stave store = Engine.open(copy, OPTIONS, true, 0)) {
+                assertContents(store);
+                assertEquals(expected.size(), store.stats().keys());
+                assertArrayEquals(intact, copy.content(name), "offset " + offset);
+            }
+            assertEquals(List.of(), copy.leaks());
+        }
+    }
+
+    /** The tombstone is in neither a readable hint nor a readable segment, so the older put must not be served. */
+    @Test
+    void damagedHintOfADamagedSegmentStopsTheStoreAndRevivesNoKey() throws IOException {
+        try (Stave store = Engine.open(disk, OPTIONS, true)) {
+            store.put(key(0), new byte[10]);
+        }
+        restart();
+        try (Stave store = Engine.open(disk, OPTIONS, true)) {
+            store.delete(key(0));
+        }
+        restart();
+        long segment = newestSegment();
+        for (String name : List.of(HintFile.name(segment), SegmentNames.segment(segment))) {
+            disk.damage(name, flipped(disk.content(name), FileHeader.LENGTH + 10));
+        }
+        Stave store = openDeferred();
+        assertThrows(CorruptionException.class, () -> store.get(key(0)));
+        assertThrows(StaveException.class, store::merge);
+        assertThrows(CorruptionException.class, () -> store.get(key(0)));
+        assertThrows(StoreFailedException.class, () -> store.put(key(1), new byte[1]));
+        store.close();
+        assertEquals(List.of(), disk.leaks());
+    }
+
+    @Test
+    void keydirFileOfAnEarlierReleaseIsIgnoredAndDeleted() throws IOException {
+        createStore();
+        disk.damage(StoreFiles.OLD_KEYDIR, new byte[1000]);
+        try (Stave store = openDeferred()) {
+            assertContents(store);
+            assertTrue(store.recoveryReport().clean());
+            assertFalse(disk.exists(StoreFiles.OLD_KEYDIR));
+        }
+    }
+
+    @Test
+    void truncatedSegmentIsRefusedAtTheOpenAndNothingChanges() throws IOException {
+        createStore();
+        String name = SegmentNames.segment(1);
+        disk.damage(name, Arrays.copyOf(disk.content(name), FileHeader.LENGTH));
+        byte[] manifest = disk.content("MANIFEST");
+        assertEquals(
+                name,
+                assertThrows(CorruptionException.class, this::openDeferred).file());
+        assertArrayEquals(manifest, disk.content("MANIFEST"));
+        assertEquals(List.of(), disk.leaks());
+    }
+
+    private void createStore() throws IOException {
+        try (Stave store = Engine.open(disk, OPTIONS, true)) {
+            write(store, 60);
+            store.merge(List.of(store.stats().segments().get(1).id())); // segment ids no longer follow the sequences
+            write(store, 30);
+        }
+        restart();
+    }
+
+    private void restart() {
+        assertEquals(List.of(), disk.leaks());
+        disk = disk.afterCrash(CrashState.syncedOnly());
+    }
+
+    private Stave openDeferred() {
+        Stave store = Engine.open(disk, OPTIONS, true, 0);
+        assertTrue(Inside.keydirLoad(store).isDeferred());
+        return store;
+    }
+
+    private long newestSegment() throws IOException {
+        return disk.list().stream()
+                .flatMapToLong(name -> SegmentNames.parse(name).stream())
+                .max()
+                .orElseThrow();
+    }
+
+    private static byte[] flipped(byte[] bytes, int offset) {
+        byte[] copy = bytes.clone();
+        copy[offset] ^= 0x10;
+        return copy;
+    }
+
+    private static byte[] key(int number) {
+        return ByteBuffer.allocate(Integer.BYTES).putInt(number).array();
+    }
+
+    private void write(Stave store, int operations) {
+        for (int i = 0; i < operations; i++) {
+            int number = random.nextInt(KEYS);
+            byte[] key = key(number);
+            byte[] value = Keys.value(random.nextInt(1000), random.nextInt(12) == 0 ? BLOB_THRESHOLD + 1 : 600);
+            long version = expected.containsKey(number) ? expected.get(number).version() : Stave.NO_VERSION;
+            switch (random.nextInt(5)) {
+                case 0 -> {
+                    assertEquals(expected.remove(number) != null, store.delete(key) != Stave.NO_VERSION);
+                }
+                case 1 -> {
+                    assertEquals(Stave.NO_VERSION, store.compareAndSet(key, version + 1, value));
+                    long next = store.compareAndSet(key, version, value);
+                    assertNotEquals(Stave.NO_VERSION, next);
+                    expected.put(number, new Held(next, value));
+                }
+                case 2 -> {
+                    int other = (number + 1) % KEYS;
+                    Batch batch =
+                            new Batch().require(key, version).put(key, value).delete(key(other));
+                    expected.put(number, new Held(store.apply(batch).firstVersion(), value));
+                    expected.remove(other);
+                }
+                default -> expected.put(number, new Held(store.put(key, value), value));
+            }
+        }
+    }
+
+    private void assertContents(StaveReader store) {
+        for (int number = 0; number < KEYS; number++) {
+            Entry entry = store.getEntry(key(number));
+            if (expected.containsKey(number)) {
+                assertEquals(expected.get(number), new Held(entry.version(), entry.value()), "key " + number);
+            } else {
+                assertNull(entry, "key " + number);
+            }
+        }
+    }
+
+    /** Writes during the load must leave the same counters as a load of everything during the open. */
+    private void assertExactStatistics(Stave store) {
+        store.sync();
+        Stats stats = store.stats();
+        try (Stave eager = Engine.open(disk.afterCrash(CrashState.everything()), OPTIONS, true)) {
+            assertEquals(expected.size(), stats.keys());
+            assertEquals(eager.stats().space().liveBytes(), stats.space().liveBytes());
+            assertEquals(eager.stats().blobs().count(), stats.blobs().count());
+        }
+    }
+
+    private static Map<Integer, Held> range(Stave store) {
+        try (Range.Cursor<Entry> entries = store.range(null, null).entries()) {
+            return collect(entries);
+        }
+    }
+
+    private static Map<Integer, Held> collect(Iterator<Entry> entries) {
+        Map<Integer, Held> found = new TreeMap<>();
+        entries.forEachRemaining(entry ->
+                assertNull(found.put(ByteBuffer.wrap(entry.key()).getInt(), new Held(entry.version(), entry.value()))));
+        return found;
+    }
+}
