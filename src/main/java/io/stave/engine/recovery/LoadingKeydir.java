@@ -89,7 +89,7 @@ final class LoadingKeydir implements Keydir {
 
     /** Returns false if a hint was damaged; its segment is loaded by then, and the lookup must start again. */
     private boolean search(List<Pending> hints, long high, byte[] key, NewestRecord newest) {
-        KeyFilter.Probe probe = KeyFilter.Probe.of(high);
+        KeyFilter.Probe probe = new KeyFilter.Probe(high);
         for (Pending each : hints) {
             if (newest.isNewerThan(each.segment.maxSequence())) {
                 break;

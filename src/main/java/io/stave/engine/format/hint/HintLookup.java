@@ -78,7 +78,11 @@ public final class HintLookup {
      */
     public @Nullable HintCursor find(KeyFilter.Probe probe, byte[] key) throws BadHintException {
         KeyFilter known = filter;
-        return (known == null ? readFilter() : known).mayContain(probe) ? search(key) : null;
+        try {
+            return (known == null ? readFilter() : known).mayContain(probe) ? search(key) : null;
+        } catch (InternalError e) {
+            throw new BadHintException(reader.fileName(), "its filter cannot be read", new IOException(e));
+        }
     }
 
     private @Nullable HintCursor search(byte[] key) throws BadHintException {

@@ -315,7 +315,7 @@ public final class HintReader implements AutoCloseable {
         return new KeyFilter(words.clear());
     }
 
-    /** Verifies the filter, and returns it as a view of {@code mapping}, which shows the whole file. */
+    /** Verifies the filter, and returns it as a view of {@code mapping}, which shows the whole file. Thread-safe. */
     KeyFilter filterIn(ByteBuffer mapping) throws BadHintException {
         readFilter(LOOKUP_BLOCK.get());
         return new KeyFilter(mapping.slice((int) filterOffset, filterBytes));

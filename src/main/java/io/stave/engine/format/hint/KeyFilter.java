@@ -62,32 +62,42 @@ public final class KeyFilter {
 
     /** Returns false if no key with this fingerprint is in the segment; true if there may be one. */
     public boolean mayContain(long fingerprint) {
-        return mayContain(Probe.of(fingerprint));
+        int block = block(fingerprint);
+        for (int i = 0; i < WORDS; i++) {
+            if ((words.getInt(block + 4 * i) & bit(fingerprint, i)) == 0) {
+                return false;
+            }
+        }
+        return true;
     }
 
-    /** Has no branch that depends on the filter, so the cache misses of consecutive probes overlap. */
+    /**
+     * The same for a filter in a file mapping. If the disk cannot deliver a mapped page, the JVM skips the read and
+     * throws later. The block is therefore copied over all ones, which match every key.
+     */
     boolean mayContain(Probe probe) {
-        int at = block(probe.fingerprint);
-        long missing = (probe.bits0 & ~words.getLong(at))
-                | (probe.bits1 & ~words.getLong(at + 8))
-                | (probe.bits2 & ~words.getLong(at + 16))
-                | (probe.bits3 & ~words.getLong(at + 24));
+        ByteBuffer copy = probe.block;
+        copy.putLong(0, -1).putLong(8, -1).putLong(16, -1).putLong(24, -1);
+        copy.put(0, words, block(probe.fingerprint), BLOCK_LENGTH);
+        // No branch per word, so that the cache misses of consecutive probes overlap.
+        long missing = (probe.bits[0] & ~copy.getLong(0))
+                | (probe.bits[1] & ~copy.getLong(8))
+                | (probe.bits[2] & ~copy.getLong(16))
+                | (probe.bits[3] & ~copy.getLong(24));
         return missing == 0;
     }
 
-    /** A fingerprint and the bits that it sets in a block, two words per long. They are the same in every filter. */
-    public record Probe(long fingerprint, long bits0, long bits1, long bits2, long bits3) {
-        public static Probe of(long fingerprint) {
-            return new Probe(
-                    fingerprint,
-                    pair(fingerprint, 0),
-                    pair(fingerprint, 2),
-                    pair(fingerprint, 4),
-                    pair(fingerprint, 6));
-        }
+    /** One fingerprint, prepared for probing many filters. Not thread-safe. */
+    public static final class Probe {
+        private final long fingerprint;
+        private final long[] bits = new long[WORDS / 2];
+        private final ByteBuffer block = ByteBuffer.allocate(BLOCK_LENGTH).order(ByteOrder.LITTLE_ENDIAN);
 
-        private static long pair(long fingerprint, int word) {
-            return Integer.toUnsignedLong(bit(fingerprint, word)) | (long) bit(fingerprint, word + 1) << Integer.SIZE;
+        public Probe(long fingerprint) {
+            this.fingerprint = fingerprint;
+            for (int word = 0; word < WORDS; word++) {
+                bits[word / 2] |= Integer.toUnsignedLong(bit(fingerprint, word)) << (word % 2 * Integer.SIZE);
+            }
         }
     }
 
